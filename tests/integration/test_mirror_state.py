@@ -176,10 +176,45 @@ def test_no_reset_is_passed_over_in_silence(pair):
     assert "has the offset 2 in the source and 3 in the target" in pair.refusal("verify resets --wait 0s")
     commit(pair.ours, "resets", "resets", 1)
     pair.source.tool("queue", "reset", "reset-queue", "--topic", "resets", "--to", 1)
+    assert "reset-queue has the offset 1 in the source and 3 in the target" in pair.refusal("verify resets --wait 0s")
     messages = said(pair, "run --exit resets")
-    assert "the group resets goes forward" in messages and "the queue reset-queue is ahead" in messages
+    assert "the group resets goes forward" in messages and "the group reset-queue goes back" in messages
+    assert pair.shell("flotilla consume resets --share reset-queue --count 2") == "b\nc\n"
+    wait_for(lambda: "the queue reset-queue is ahead" in said(pair, "run --exit resets"), "the worker to leave")
+    assert queue_starts(pair.target, "reset-queue") == [3]
     pair.source.tool("queue", "configure", "reset-queue", "share.isolation.level=read_committed")
     assert "share.isolation.level is not that of the source" in pair.refusal("verify resets --wait 0s")
+
+
+def test_a_moved_consumer_keeps_its_rewind_while_its_group_rests_in_the_source(pair):
+    pair.source.create_topic("replay")
+    pair.write("replay", *"abcdef")
+    commit(pair.theirs, "replay", "replay", 4)
+    pair.catch_up("replay")
+    commit(pair.ours, "replay", "replay", 1, committed_leader_epoch=1)
+    assert "delete its offsets in the source" in pair.refusal("promote replay")
+    with pair.following("replay") as (_, output):
+        wait_for(lambda: "caught up" in output(), "the first round")
+        assert pair.ours.group_offset("replay", "replay") == 1
+        commit(pair.theirs, "replay", "replay", 5)
+        wait_for(lambda: pair.ours.group_offset("replay", "replay") == 5, "the new commit of the source")
+        commit(pair.ours, "replay", "replay", 2)
+        wait_for(lambda: output().count("the group replay is behind") == 2, "a round after the rewind")
+    pair.source.tool("group", "delete", "replay")
+    said(pair, "promote replay")
+    assert pair.ours.group_offset("replay", "replay") == 2
+
+
+@pytest.mark.parametrize("api", ["ListGroups", "OffsetFetch"])
+def test_the_first_records_wait_for_the_groups(pair, topic_name, api):
+    pair.source.create_topic(topic_name)
+    pair.write(topic_name, "a", "b")
+    commit(pair.theirs, topic_name, topic_name, 1)
+    with fault(pair.source, api, "--error", "UNKNOWN_SERVER_ERROR"):
+        assert "--records-first" in pair.refusal(f"run --exit {topic_name} --timeout-ms 1500")
+        assert pair.ours.read(topic_name) == []
+        pair.refusal(f"run --exit {topic_name} --timeout-ms 1500 --records-first")
+    assert pair.ours.read(topic_name) == ["a", "b"]
 
 
 def test_commits_wait_for_a_transaction_that_may_be_decided_and_never_starve(pair):
@@ -513,6 +548,22 @@ def test_a_promotion_by_force_names_a_topic_that_it_could_not_examine(pair):
     with fault(pair.target, "DescribeConfigs", "--topic", "forced-unseen", "--error", "UNKNOWN_SERVER_ERROR"):
         assert "forced-unseen is left out" in pair.shell.refusal("flotilla mirror promote --force --regex 'forced-.*'")
     assert "mirror.source" not in configs(pair.ours, "forced-seen")
+
+
+def test_a_commit_that_a_promotion_could_not_move_is_moved_later(pair):
+    pair.source.create_topic("unfit")
+    pair.write("unfit", *"abcdef")
+    pair.source.tool("topic", "trim", "unfit", "--before", 4)
+    commit(pair.theirs, "unfit", "unfit", 5)
+    with unreadable(pair, "unfit"):
+        pair.refusal("run --exit unfit")
+    commit(pair.ours, "own", "unfit", 9)
+    with fault(pair.target, "ListOffsets", "--error", "UNKNOWN_SERVER_ERROR"):
+        for option in ("--force", "--commits-only"):
+            assert "promote --commits-only" in pair.shell.refusal(f"flotilla mirror promote {option} unfit")
+    assert pair.ours.group_offset("unfit", "unfit") == 4
+    assert pair.shell.json("flotilla mirror promote --commits-only unfit") == {"topics": 1}
+    assert [pair.ours.group_offset(group, "unfit") for group in ("unfit", "own")] == [0, 9]
 
 
 # ---- Topics ----

@@ -11,6 +11,8 @@
 
 #include <sys/param.h>
 
+#define FIRST_GROUP_EPOCH 1 /* only a member raises it */
+
 static json_t *make_member(const struct share_group_describe_response_member *member)
 {
     json_t *assigned = json_array();
@@ -50,6 +52,35 @@ static int16_t request_members(struct admin_client *admin, struct admin_broker *
                   is_absent ? json_string("Dead") : tool_json_view(response.groups->group_state),
                   "coordinator", coordinator->id, "members", members);
     return (int16_t)(is_absent ? WIRE_ERROR_NONE : response.groups->error_code);
+}
+
+int16_t queues_find_unused(struct admin_client *admin, struct admin_broker *coordinator,
+                           struct group *queues, int32_t count)
+{
+    struct wire_string names[GROUPS_PER_REQUEST_MAX];
+    for (int32_t i = 0; i < count; i++) {
+        names[i] = queues[i].name;
+    }
+    const struct share_group_describe_request request = {.group_ids = names,
+                                                         .group_ids_count = count};
+    struct share_group_describe_response response;
+    if (!ADMIN_CALL(admin, coordinator, share_group_describe, &request, &response) ||
+        !admin_expect(admin, response.groups_count == count)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    for (int32_t i = 0; i < count; i++) {
+        int16_t error = response.groups[i].error_code;
+        bool is_hidden = error == WIRE_ERROR_GROUP_AUTHORIZATION_FAILED ||
+                         error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED;
+        if (error != WIRE_ERROR_NONE && error != WIRE_ERROR_GROUP_ID_NOT_FOUND && !is_hidden) {
+            return error;
+        }
+        if (!admin_expect(admin, wire_string_same(response.groups[i].group_id, names[i]))) {
+            return WIRE_ERROR_NETWORK_EXCEPTION;
+        }
+        queues[i].has_had_members = is_hidden || response.groups[i].group_epoch > FIRST_GROUP_EPOCH;
+    }
+    return WIRE_ERROR_NONE;
 }
 
 /* rows is an object whose keys sort by topic and partition. */

@@ -21,5 +21,8 @@ bool queues_describe_existing(struct admin_client *admin, struct group *queue);
  * with the client's error. */
 bool queues_fetch_starts(struct admin_client *admin, struct admin_broker *coordinator,
                          struct group_offsets *queue);
+/* Sets has_had_members of up to GROUPS_PER_REQUEST_MAX listed queues.  Returns the first error. */
+int16_t queues_find_unused(struct admin_client *admin, struct admin_broker *coordinator,
+                           struct group *queues, int32_t count);
 
 #endif

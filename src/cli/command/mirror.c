@@ -40,7 +40,8 @@ static int with_mirror(const struct tool_options *options, int (*act)(struct mir
 {
     struct mirror mirror = {.interval_ms = INTERVAL_MS,
                             .replication_factor = -1,
-                            .copies_acls = tool_has_flag(options, "--acls")};
+                            .copies_acls = tool_has_flag(options, "--acls"),
+                            .copies_first_records = tool_has_flag(options, "--records-first")};
     if (!names_source(options)) {
         return tool_usage(
             "the command needs the source: add --from ADDRESSES or --from-profile NAME");
@@ -346,6 +347,16 @@ static void print_promoted(const json_t *row)
     printf("promoted %s\n", member_text(row, "topic"));
 }
 
+static struct mirror_logs logs_of(struct admin_client *admin, const struct topic_list *topics)
+{
+    struct mirror_logs logs = {0};
+    for (int32_t i = 0; i < topics->count; i++) {
+        partition_set_add_topic(admin, &logs.partitions, topics->items[i]);
+    }
+    logs.ranges = partitions_try_ranges(admin, &logs.partitions, NULL);
+    return logs;
+}
+
 static int promote(struct admin_client *admin, const struct topic_list *topics)
 {
     const struct mirrors mirrors = {.configs = configs_of_topics(admin, topics)};
@@ -353,11 +364,7 @@ static int promote(struct admin_client *admin, const struct topic_list *topics)
     if (mirrors.configs == NULL || !mirror_origins_are_kept(admin, &keeps_origins)) {
         return tool_fail("nothing was promoted: %s", admin->error);
     }
-    struct mirror_logs logs = {0};
-    for (int32_t i = 0; i < topics->count; i++) {
-        partition_set_add_topic(admin, &logs.partitions, topics->items[i]);
-    }
-    logs.ranges = partitions_try_ranges(admin, &logs.partitions, NULL);
+    const struct mirror_logs logs = logs_of(admin, topics);
     int status = mirror_fit_commits(admin, &logs, keeps_origins) ? TOOL_DONE : TOOL_FAILED;
     json_t *rows = json_array();
     for (int32_t i = 0; i < topics->count; i++) {
@@ -401,8 +408,54 @@ static int promote_at_rest(struct mirror *mirror)
     return mirror_promote(mirror, wait_ms, promote);
 }
 
+static int fit_commits(struct admin_client *admin, const struct mirror_choice *choice)
+{
+    bool has_marks = false;
+    for (size_t i = 0; i < choice->names.count; i++) {
+        if (choice_find_topic(admin, choice->names.items[i]) == NULL) {
+            return TOOL_FAILED;
+        }
+    }
+    if (!mirror_origins_are_kept(admin, &has_marks)) {
+        return tool_fail("%s", admin->error);
+    }
+    if (!has_marks && tool_positional(admin->options, 0) == NULL) {
+        return tool_usage(
+            "name the promoted topics: below feature level 11, nothing marks a mirrored commit");
+    }
+    const struct topic_list topics = mirror_choice_list(choice, admin);
+    if (topics.count == 0) {
+        return tool_fail("no topic is chosen");
+    }
+    const struct mirror_logs logs = logs_of(admin, &topics);
+    if (!mirror_fit_commits(admin, &logs, has_marks)) {
+        return TOOL_FAILED;
+    }
+    tool_report(admin->options, json_pack("{si}", "topics", topics.count),
+                "the mirrored commits of %d topic%s lie within the logs\n", topics.count,
+                topics.count == 1 ? "" : "s");
+    return TOOL_DONE;
+}
+
+static int promote_commits_only(const struct tool_options *options)
+{
+    struct mirror_choice choice;
+    if (names_source(options) || tool_has_flag(options, "--force")) {
+        return tool_usage("--commits-only promotes nothing, so it takes no source and no --force");
+    }
+    if (!mirror_choice_take(&choice, options)) {
+        return TOOL_USAGE;
+    }
+    int status = admin_connect(options->admin) ? fit_commits(options->admin, &choice) : TOOL_FAILED;
+    mirror_choice_free(&choice);
+    return status;
+}
+
 static int run_mirror_promote(const struct tool_options *options)
 {
+    if (tool_has_flag(options, "--commits-only")) {
+        return promote_commits_only(options);
+    }
     if (names_source(options) == tool_has_flag(options, "--force")) {
         return tool_usage("mirror promote needs either --from ADDRESSES, to copy the rest first, "
                           "or --force, if the source is lost");
@@ -422,6 +475,7 @@ const struct tool_command command_mirror_run = {
     .options = TOOL_OPTIONS(
         SOURCE_OPTIONS, CHOICE_OPTIONS, {"--exit", 0, NULL, "end when the mirror has caught up"},
         {"--acls", 0, NULL, "also add the source's ACLs"},
+        {"--records-first", 0, NULL, "begin the copy even if the groups cannot be read"},
         {"--dry-run", 0, NULL, "show what would be copied and what not; change nothing"},
         FACTOR_OPTION,
         {"--interval", 0, "DURATION",
@@ -471,7 +525,8 @@ const struct tool_command command_mirror_promote = {
         SOURCE_OPTIONS, CHOICE_OPTIONS,
         {"--wait", 0, "DURATION", "longest wait for the source to come to rest (default 2m)"},
         FACTOR_OPTION,
-        {"--force", 0, NULL, "promote without the source; what was not copied is lost"}),
+        {"--force", 0, NULL, "promote without the source; what was not copied is lost"},
+        {"--commits-only", 0, NULL, "only move mirrored commits into their logs, after a failure"}),
     .examples = TOOL_EXAMPLES("flotilla mirror promote --from kafka-1:9092",
                               "flotilla mirror promote --force"),
     .positionals_max = TOOL_ANY_COUNT,

@@ -122,6 +122,7 @@ struct mirror {
     int64_t interval_ms;
     int64_t replication_factor; /* -1: see mirror_replication_factor() */
     bool copies_acls;
+    bool copies_first_records; /* or else from the first round that gives all groups offsets */
     bool stops_at_ends; /* a round copies only until it has reached the ends that it has found */
     enum { MIRROR_RUNS, MIRROR_PROMOTES, MIRROR_VERIFIES, MIRROR_PREVIEWS } mode;
 
@@ -211,7 +212,7 @@ json_t *mirror_preview(struct mirror *mirror);
  * client's error. */
 bool mirror_origins_are_kept(struct admin_client *target, bool *are_kept);
 
-/* The logs of the topics that are about to be promoted. */
+/* The logs of the topics of a promotion. */
 struct mirror_logs {
     struct partition_set partitions;
     const struct offset_range *ranges;

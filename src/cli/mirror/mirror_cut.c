@@ -95,6 +95,18 @@ static bool fetch(struct mirror *mirror, struct admin_client *side, enum mirror_
     return has_response;
 }
 
+/* Comes after the reading of the offsets, which a first member may have moved meanwhile. */
+static bool find_unused_queues(struct mirror *mirror, struct group *queues, int32_t count)
+{
+    struct admin_client *target = mirror->target;
+    int16_t error =
+        queues_find_unused(target, admin_find_broker(target, queues->coordinator), queues, count);
+    if (error != WIRE_ERROR_NONE) {
+        mirror_group_take_error(mirror, target, queues->name, error);
+    }
+    return error == WIRE_ERROR_NONE;
+}
+
 /* Returns false when offsets of chosen topics may be missing. */
 static bool is_whole(struct mirror *mirror, struct admin_client *side,
                      const struct group_offsets *offsets)
@@ -133,13 +145,16 @@ void mirror_cut_read(struct mirror *mirror, struct admin_client *side, enum mirr
         cut->lacks_groups = true;
     }
     for (size_t next = 0; next < groups.count;) { /* the list has one coordinator after the other */
-        const struct group *first = &groups.items[next];
+        struct group *first = &groups.items[next];
         int32_t count = 0;
         while (next < groups.count && count < GROUPS_PER_REQUEST_MAX &&
                groups.items[next].coordinator == first->coordinator) {
             offsets[count++].group = groups.items[next++].name;
         }
         bool has_response = fetch(mirror, side, type, first->coordinator, offsets, count);
+        if (has_response && type == MIRROR_SHARE_GROUPS && side == mirror->target) {
+            has_response = find_unused_queues(mirror, first, count);
+        }
         cut->lacks_groups |= !has_response;
         for (int32_t i = 0; has_response && i < count; i++) {
             cut->lacks_groups |= !is_whole(mirror, side, &offsets[i]);

@@ -57,12 +57,14 @@ bool mirror_fit_commits(struct admin_client *target, const struct mirror_logs *l
         struct group *group = &groups.items[i];
         if (member_is(group->document, "state", "Empty") &&
             !fit_group(target, logs, group, has_marks)) {
-            tool_fail("the group %s may have offsets outside the logs: check them with flotilla "
-                      "group describe",
-                      group->name.data);
+            tool_fail("the group %s may have offsets outside the logs", group->name.data);
             is_good = false;
         }
     }
     groups_free(&groups);
+    if (!is_good) {
+        tool_fail("run flotilla mirror promote --commits-only for the same topics before their "
+                  "clients start");
+    }
     return is_good;
 }

@@ -3,7 +3,8 @@
  * mirror_groups.c -- writes the offsets of consumer groups and share groups, and reads them back.
  *
  * A commit loses its leader epoch, because the target has epochs of its own.  Consumers may move to
- * the target before their topics are promoted.  So the mirror goes back only over its own offsets.
+ * the target before their topics are promoted.  So the mirror goes back only over its own offsets,
+ * and forward over others only while the group works in the source.
  */
 #include "cli/mirror/mirror_steps.h"
 
@@ -13,12 +14,15 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#define REWOUND_ADVICE                                                                             \
+    ": delete its offsets in the source if its consumers have moved, or else in the target"
+
 /* An offset of a group in the source, and the one that the group has in the target. */
 struct pair {
     const struct mirror_partition *partition;
     struct group_offset theirs;      /* within the target's log */
     const struct group_offset *ours; /* NULL: none */
-    int64_t *written; /* the last offset that the target got from the source; -1: unknown */
+    int64_t *written; /* the source's last offset that the mirror has settled; -1: unknown */
     bool is_ahead;    /* the target's offset is above the one that the source has now */
 };
 
@@ -95,6 +99,22 @@ static void confirm_ahead(struct mirror *mirror, struct pairs *pairs)
     map_free(&index);
 }
 
+/* Returns whether the target proves that no consumer has written its offset. */
+static bool is_from_mirror(const struct pairs *pairs, const struct pair *pair)
+{
+    return pairs->theirs->type == MIRROR_SHARE_GROUPS ? !pairs->ours->has_had_members
+                                                      : pair->ours->has_mirror_mark;
+}
+
+/* Returns whether the target shows the opposite.  An older mirror has left commits without marks.
+ */
+static bool is_from_consumer(const struct pairs *pairs, const struct pair *pair)
+{
+    return pair->ours != NULL && !pair->ours->has_mirror_mark &&
+           (pair->ours->has_epoch ||
+            (pair->theirs.has_mirror_mark && pairs->ours->has_had_members));
+}
+
 /* ---- Writing ---- */
 
 /* Returns the place that remembers the mirror's last offset for a pair, and moves it into kept. */
@@ -117,8 +137,8 @@ static int64_t *written_of(struct mirror *mirror, const struct mirror_group *gro
 static bool is_mirrored(const struct mirror *mirror, const struct pairs *pairs,
                         const struct pair *pair)
 {
-    if (pair->ours->has_mirror_mark || pair->ours->has_epoch) {
-        return pair->ours->has_mirror_mark;
+    if (is_from_mirror(pairs, pair) || pair->ours->has_epoch) {
+        return is_from_mirror(pairs, pair);
     }
     if (*pair->written >= 0) {
         return *pair->written == pair->ours->offset;
@@ -137,11 +157,25 @@ static bool lacks_mark(const struct pairs *pairs, const struct pair *pair)
            wire_string_same(pair->ours->metadata, pair->theirs.metadata);
 }
 
+/* Returns whether the group has gone back in the target, and rests in the source. */
+static bool is_rewound(const struct pairs *pairs, const struct pair *pair)
+{
+    if (pair->ours == NULL || pair->ours->offset >= pair->theirs.offset ||
+        is_from_mirror(pairs, pair) || pairs->theirs->has_members) {
+        return false;
+    }
+    if (*pair->written < 0) {
+        return is_from_consumer(pairs, pair);
+    }
+    return *pair->written == pair->theirs.offset &&
+           (pair->theirs.has_mirror_mark || pair->ours->has_epoch || pairs->ours->has_had_members);
+}
+
 static bool is_change(const struct mirror *mirror, const struct pairs *pairs,
                       const struct pair *pair)
 {
     if (pair->ours == NULL || pair->ours->offset < pair->theirs.offset || lacks_mark(pairs, pair)) {
-        return true;
+        return !is_rewound(pairs, pair);
     }
     bool has_other_metadata = pair->ours->offset == pair->theirs.offset &&
                               !wire_string_same(pair->ours->metadata, pair->theirs.metadata);
@@ -163,18 +197,25 @@ static int16_t send_changes(struct mirror *mirror, const struct pairs *pairs,
     return error;
 }
 
-/* Names the two cases in which the mirror may misjudge a reset. */
+/* Names the cases in which the mirror may misjudge a reset. */
 static void note_own_progress(struct mirror *mirror, const struct pairs *pairs,
                               const struct pair *pair)
 {
     const char *group = pairs->theirs->offsets.group.data;
-    if (pairs->theirs->type == MIRROR_SHARE_GROUPS && pair->is_ahead && *pair->written < 0) {
+    if (pair->ours == NULL || is_from_mirror(pairs, pair)) {
+        return;
+    }
+    if (is_rewound(pairs, pair)) {
+        mirror_note(mirror,
+                    "the group %s is behind in the target's %s, and stays there" REWOUND_ADVICE,
+                    group, pair->theirs.topic);
+    } else if (pairs->theirs->type == MIRROR_SHARE_GROUPS && pair->is_ahead && *pair->written < 0) {
         mirror_note(mirror,
                     "the queue %s is ahead in the target's %s, and stays there: reset it unless "
                     "its workers have moved",
                     group, pair->theirs.topic);
-    } else if (pair->theirs.has_mirror_mark && pair->ours != NULL && !pair->ours->has_mirror_mark &&
-               pair->ours->offset < pair->theirs.offset) {
+    } else if ((pair->theirs.has_mirror_mark || pairs->ours->has_had_members) &&
+               *pair->written != pair->ours->offset && pair->ours->offset < pair->theirs.offset) {
         mirror_note(mirror,
                     "the group %s goes forward in %s, to its offsets in the source: delete it "
                     "there if its consumers have moved",
@@ -206,7 +247,7 @@ static bool write_group(struct mirror *mirror, struct pairs *pairs)
             mirror_note(mirror, "the group %s goes back in %s, to its offsets in the source",
                         changes.group.data, pair->theirs.topic);
         }
-        if (is_change(mirror, pairs, pair) || pair->ours->offset == pair->theirs.offset) {
+        if (is_change(mirror, pairs, pair) || pair->ours->offset <= pair->theirs.offset) {
             *pair->written = pair->theirs.offset;
         }
     }
@@ -295,6 +336,19 @@ static bool begin_group(struct mirror *mirror, const struct pairs *pairs)
            !wire_error_is_retriable((enum wire_error)send_changes(mirror, pairs, &changes));
 }
 
+static void hold_first_records(struct mirror *mirror)
+{
+    for (int32_t i = 0; i < mirror->partition_count; i++) {
+        struct mirror_partition *partition = &mirror->partitions[i];
+        if (mirror_partition_is_copied(partition) &&
+            partition->copy->range.start == partition->copy->range.end) {
+            partition->is_checked = false;
+            mirror_note(mirror, "empty partitions wait until all groups have offsets in the "
+                                "target; mirror run --records-first copies them at once");
+        }
+    }
+}
+
 void mirror_begin_groups(struct mirror *mirror)
 {
     bool is_due = false;
@@ -302,6 +356,7 @@ void mirror_begin_groups(struct mirror *mirror)
         is_due |= runs_ahead(mirror, &mirror->partitions[i]);
     }
     struct mirror_cut *target = mirror_cut_new();
+    bool is_whole = is_due && !mirror->cut->lacks_groups;
     for (enum mirror_group_type type = 0; is_due && type < MIRROR_GROUP_TYPES; type++) {
         const struct map *groups = &mirror->cut->groups[type];
         const struct mirror_group *group;
@@ -314,16 +369,22 @@ void mirror_begin_groups(struct mirror *mirror)
             goes_on = pairs.ours->has_members || begin_group(mirror, &pairs);
             memory_free(pairs.items);
         }
+        is_whole &= goes_on;
     }
     mirror_cut_free(target);
+    /* In a later outage of a coordinator, the standby needs the records of a new topic more. */
+    mirror->copies_first_records |= is_whole;
+    if (is_due && !mirror->copies_first_records) {
+        hold_first_records(mirror);
+    }
 }
 
 /* ---- Reading back ---- */
 
 /* Returns whether the mirror has yet to bring the source's offset, or its reset. */
-static bool is_outdated(const struct pair *pair)
+static bool is_outdated(const struct pairs *pairs, const struct pair *pair)
 {
-    return is_behind(pair) || (pair->is_ahead && pair->ours->has_mirror_mark);
+    return is_behind(pair) || (pair->is_ahead && is_from_mirror(pairs, pair));
 }
 
 static void report_difference(struct mirror *mirror, const struct pairs *pairs,
@@ -333,14 +394,18 @@ static void report_difference(struct mirror *mirror, const struct pairs *pairs,
     const char *advice = pairs->ours->has_members
                              ? ": stop its members in the target, so that the mirror can write"
                              : "";
+    if (is_from_consumer(pairs, pair)) {
+        advice = REWOUND_ADVICE;
+    }
     if (pair->ours != NULL) {
         snprintf(ours, sizeof ours, "%lld", (long long)pair->ours->offset);
     }
-    (is_outdated(pair) ? mirror_fail : mirror_note)(
+    (is_outdated(pairs, pair) ? mirror_fail : mirror_note)(
         mirror, "%s-%d: the group %s has the offset %lld in the source and %s in the target%s",
         pair->theirs.topic, pair->theirs.partition, pairs->theirs->offsets.group.data,
         (long long)pair->theirs.offset, ours,
-        is_outdated(pair) ? advice : ", which it keeps: reset it unless its consumers have moved");
+        is_outdated(pairs, pair) ? advice
+                                 : ", which it keeps: reset it unless its consumers have moved");
 }
 
 static void compare_group(struct mirror *mirror, struct pairs *pairs, bool reports,
@@ -350,7 +415,7 @@ static void compare_group(struct mirror *mirror, struct pairs *pairs, bool repor
     for (const struct pair *pair = pairs->items; pair < pairs->items + pairs->count; pair++) {
         struct mirror_group_counts *of_topic = &counts[pair->partition->topic - mirror->topics];
         of_topic->compared++;
-        of_topic->behind += is_outdated(pair);
+        of_topic->behind += is_outdated(pairs, pair);
         if (reports && (is_behind(pair) || pair->is_ahead)) {
             report_difference(mirror, pairs, pair);
         }
