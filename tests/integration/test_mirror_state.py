@@ -192,7 +192,7 @@ def test_a_moved_consumer_keeps_its_rewind_while_its_group_rests_in_the_source(p
     commit(pair.theirs, "replay", "replay", 4)
     pair.catch_up("replay")
     commit(pair.ours, "replay", "replay", 1, committed_leader_epoch=1)
-    assert "delete its offsets in the source" in pair.refusal("promote replay")
+    assert "delete its offsets in the source" in pair.refusal("run --exit replay")
     with pair.following("replay") as (_, output):
         wait_for(lambda: "caught up" in output(), "the first round")
         assert pair.ours.group_offset("replay", "replay") == 1
@@ -200,17 +200,45 @@ def test_a_moved_consumer_keeps_its_rewind_while_its_group_rests_in_the_source(p
         wait_for(lambda: pair.ours.group_offset("replay", "replay") == 5, "the new commit of the source")
         commit(pair.ours, "replay", "replay", 2)
         wait_for(lambda: output().count("the group replay is behind") == 2, "a round after the rewind")
+    assert "delete its offsets in the source" in pair.refusal("promote replay")
     pair.source.tool("group", "delete", "replay")
     said(pair, "promote replay")
     assert pair.ours.group_offset("replay", "replay") == 2
 
 
-@pytest.mark.parametrize("api", ["ListGroups", "OffsetFetch"])
+def test_a_trial_in_the_standby_leaves_no_commit_behind(pair):
+    pair.source.create_topic("drill")
+    pair.write("drill", *"abcdef")
+    pair.catch_up("drill")
+    for group, offset in (("goes-on", 1), ("rests", 4)):
+        commit(pair.theirs, group, "drill", offset)
+        commit(pair.ours, group, "drill", 2, committed_leader_epoch=1)
+    with pair.following("drill") as (_, output):
+        wait_for(lambda: "caught up" in output(), "the first round")
+        commit(pair.theirs, "goes-on", "drill", 5)
+        wait_for(lambda: pair.ours.group_offset("goes-on", "drill") == 5, "the later commit")
+    pair.source.tool("topic", "trim", "drill", "--before", 4)
+    said(pair, "promote drill")
+    assert pair.ours.group_offset("rests", "drill") == 4
+
+
+def test_an_empty_partition_holds_no_commit_while_another_group_is_unread(pair):
+    pair.source.create_topic("half-empty", 2)
+    pair.write("half-empty", "a")
+    pair.catch_up("half-empty")
+    for group in ("readable", "unreadable"):
+        commit(pair.theirs, group, "half-empty", 1)
+    with fault(pair.source, "OffsetFetch", "--group", "unreadable", "--error", "UNKNOWN_SERVER_ERROR"):
+        pair.refusal("run --exit half-empty")
+    assert pair.ours.group_offset("readable", "half-empty") == 1
+
+
+@pytest.mark.parametrize("api", ["ListGroups", "OffsetFetch", "OffsetCommit"])
 def test_the_first_records_wait_for_the_groups(pair, topic_name, api):
     pair.source.create_topic(topic_name)
     pair.write(topic_name, "a", "b")
     commit(pair.theirs, topic_name, topic_name, 1)
-    with fault(pair.source, api, "--error", "UNKNOWN_SERVER_ERROR"):
+    with fault(pair.target if api == "OffsetCommit" else pair.source, api, "--error", "UNKNOWN_SERVER_ERROR"):
         assert "--records-first" in pair.refusal(f"run --exit {topic_name} --timeout-ms 1500")
         assert pair.ours.read(topic_name) == []
         pair.refusal(f"run --exit {topic_name} --timeout-ms 1500 --records-first")
@@ -561,8 +589,10 @@ def test_a_commit_that_a_promotion_could_not_move_is_moved_later(pair):
     with fault(pair.target, "ListOffsets", "--error", "UNKNOWN_SERVER_ERROR"):
         for option in ("--force", "--commits-only"):
             assert "promote --commits-only" in pair.shell.refusal(f"flotilla mirror promote {option} unfit")
+    with fault(pair.target, "OffsetFetch", "--error", "GROUP_AUTHORIZATION_FAILED"):
+        assert "not examined" in pair.shell.refusal("flotilla mirror promote --commits-only unfit")
     assert pair.ours.group_offset("unfit", "unfit") == 4
-    assert pair.shell.json("flotilla mirror promote --commits-only unfit") == {"topics": 1}
+    assert pair.shell.json("flotilla mirror promote --commits-only unfit") == {"topics": 1, "commits": 1}
     assert [pair.ours.group_offset(group, "unfit") for group in ("unfit", "own")] == [0, 9]
 
 

@@ -365,7 +365,8 @@ static int promote(struct admin_client *admin, const struct topic_list *topics)
         return tool_fail("nothing was promoted: %s", admin->error);
     }
     const struct mirror_logs logs = logs_of(admin, topics);
-    int status = mirror_fit_commits(admin, &logs, keeps_origins) ? TOOL_DONE : TOOL_FAILED;
+    int status =
+        mirror_fit_commits(admin, &logs, keeps_origins).has_failed ? TOOL_FAILED : TOOL_DONE;
     json_t *rows = json_array();
     for (int32_t i = 0; i < topics->count; i++) {
         const char *name = topics->items[i]->name;
@@ -428,12 +429,14 @@ static int fit_commits(struct admin_client *admin, const struct mirror_choice *c
         return tool_fail("no topic is chosen");
     }
     const struct mirror_logs logs = logs_of(admin, &topics);
-    if (!mirror_fit_commits(admin, &logs, has_marks)) {
+    const struct mirror_fitted fitted = mirror_fit_commits(admin, &logs, has_marks);
+    if (fitted.has_failed || fitted.lacks_rights) {
         return TOOL_FAILED;
     }
-    tool_report(admin->options, json_pack("{si}", "topics", topics.count),
-                "the mirrored commits of %d topic%s lie within the logs\n", topics.count,
-                topics.count == 1 ? "" : "s");
+    tool_report(admin->options,
+                json_pack("{si si}", "topics", topics.count, "commits", fitted.commits),
+                "examined %d mirrored commit%s; none lies outside its log now\n", fitted.commits,
+                fitted.commits == 1 ? "" : "s");
     return TOOL_DONE;
 }
 

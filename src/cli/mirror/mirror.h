@@ -141,7 +141,7 @@ struct mirror {
     struct mirror_cut *held; /* of an earlier round, and still ahead of the records; or NULL */
     int64_t held_since_ms;   /* the first of the latest rounds that wrote no cut; 0: none */
     int64_t whole_cut_ms;    /* the last round that wrote all groups, or the start */
-    struct map written[MIRROR_GROUP_TYPES]; /* the last offsets that the groups got */
+    struct map written[MIRROR_GROUP_TYPES]; /* the histories of mirror_groups.c */
     bool marks_commits;                     /* the target keeps origins */
     int64_t next_producer_id;               /* of the target; -1: unknown */
     struct {
@@ -223,9 +223,16 @@ int16_t mirror_origins_promote(struct admin_client *target, const struct mirror_
                                const struct admin_topic *topic, const char *origin);
 /* Takes the value of mirror.promoted.from, or NULL. */
 void mirror_origins_take(struct mirror_topic *topic, const char *value);
-/* Moves each commit of a mirror into its log.  Returns false after a message. */
-bool mirror_fit_commits(struct admin_client *target, const struct mirror_logs *logs,
-                        bool has_marks);
+
+struct mirror_fitted {
+    int32_t commits; /* of a mirror, which lie within their logs now */
+    bool has_failed; /* after a message, as the next field */
+    bool lacks_rights;
+};
+
+/* Moves each commit of a mirror into its log. */
+struct mirror_fitted mirror_fit_commits(struct admin_client *target, const struct mirror_logs *logs,
+                                        bool has_marks);
 
 /* ---- Failures; a message that the round before has printed is not printed again ---- */
 

@@ -8,12 +8,11 @@
 #include "cli/mirror/mirror.h"
 
 #include "cli/client/groups.h"
-#include "cli/tool/document.h"
 
 #include <sys/param.h>
 
 static bool fit_group(struct admin_client *target, const struct mirror_logs *logs,
-                      struct group *group, bool has_marks)
+                      struct group *group, bool has_marks, struct mirror_fitted *fitted)
 {
     struct group_offsets offsets = {.group = group->name};
     if (!group_offsets_fetch(target, admin_find_broker(target, group->coordinator), &offsets, 1,
@@ -35,6 +34,7 @@ static bool fit_group(struct admin_client *target, const struct mirror_logs *log
         if (log.end < 0) {
             return false;
         }
+        fitted->commits++;
         if (item.offset < log.start || item.offset > log.end) {
             item.offset = MIN(MAX(item.offset, log.start), log.end);
             changes.items[changes.count++] = item;
@@ -44,27 +44,33 @@ static bool fit_group(struct admin_client *target, const struct mirror_logs *log
         return group_offsets_change_all(target, GROUP_OFFSETS_COMMIT, &changes,
                                         &group->coordinator);
     }
-    return offsets.error == WIRE_ERROR_NONE ||
-           offsets.error == WIRE_ERROR_GROUP_AUTHORIZATION_FAILED;
+    if (offsets.error == WIRE_ERROR_GROUP_AUTHORIZATION_FAILED) {
+        tool_fail(
+            "the offsets of the group %s were not examined, because the user lacks Describe on it",
+            group->name.data);
+        fitted->lacks_rights = true;
+        return true;
+    }
+    return offsets.error == WIRE_ERROR_NONE;
 }
 
-bool mirror_fit_commits(struct admin_client *target, const struct mirror_logs *logs, bool has_marks)
+struct mirror_fitted mirror_fit_commits(struct admin_client *target, const struct mirror_logs *logs,
+                                        bool has_marks)
 {
     struct groups groups = {0};
     target->reads_mirror_marks = true;
-    bool is_good = groups_list(target, &groups);
+    struct mirror_fitted fitted = {.has_failed = !groups_list(target, &groups)};
     for (size_t i = 0; i < groups.count; i++) {
         struct group *group = &groups.items[i];
-        if (member_is(group->document, "state", "Empty") &&
-            !fit_group(target, logs, group, has_marks)) {
+        if (!fit_group(target, logs, group, has_marks, &fitted)) {
             tool_fail("the group %s may have offsets outside the logs", group->name.data);
-            is_good = false;
+            fitted.has_failed = true;
         }
     }
     groups_free(&groups);
-    if (!is_good) {
+    if (fitted.has_failed) {
         tool_fail("run flotilla mirror promote --commits-only for the same topics before their "
                   "clients start");
     }
-    return is_good;
+    return fitted;
 }

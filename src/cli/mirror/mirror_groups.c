@@ -4,7 +4,7 @@
  *
  * A commit loses its leader epoch, because the target has epochs of its own.  Consumers may move to
  * the target before their topics are promoted.  So the mirror goes back only over its own offsets,
- * and forward over others only while the group works in the source.
+ * and forward over others only when the source has the later commit.
  */
 #include "cli/mirror/mirror_steps.h"
 
@@ -17,13 +17,22 @@
 #define REWOUND_ADVICE                                                                             \
     ": delete its offsets in the source if its consumers have moved, or else in the target"
 
+/* What this process has seen of a group in a partition.  An unknown offset is -1. */
+struct history {
+    int64_t written; /* the last offset that the target got from the source */
+    int64_t theirs;  /* in the last round, as the next field */
+    int64_t ours;
+    enum { UNSEEN, IN_SOURCE, IN_TARGET } last_commit;
+};
+
 /* An offset of a group in the source, and the one that the group has in the target. */
 struct pair {
     const struct mirror_partition *partition;
+    int64_t source_offset;
     struct group_offset theirs;      /* within the target's log */
     const struct group_offset *ours; /* NULL: none */
-    int64_t *written; /* the source's last offset that the mirror has settled; -1: unknown */
-    bool is_ahead;    /* the target's offset is above the one that the source has now */
+    struct history *history;         /* only while writing */
+    bool is_ahead; /* the target's offset is above the one that the source has now */
 };
 
 struct pairs {
@@ -61,6 +70,7 @@ static struct pairs pair_offsets(const struct mirror *mirror, const struct mirro
     struct map index = index_offsets(mirror, pairs.ours);
     for (int32_t i = 0; i < offsets->count; i++) {
         struct pair pair = {.partition = mirror_partition_of(mirror, &offsets->items[i]),
+                            .source_offset = offsets->items[i].offset,
                             .theirs = offsets->items[i]};
         if (pair.partition != NULL && pair.partition->is_measured && pair.theirs.offset >= 0) {
             const struct offset_range log = pair.partition->copy->range;
@@ -117,19 +127,32 @@ static bool is_from_consumer(const struct pairs *pairs, const struct pair *pair)
 
 /* ---- Writing ---- */
 
-/* Returns the place that remembers the mirror's last offset for a pair, and moves it into kept. */
-static int64_t *written_of(struct mirror *mirror, const struct mirror_group *group,
-                           const struct pair *pair, struct map *kept)
+/* Returns the history of a pair, and moves it into kept. */
+static struct history *history_of(struct mirror *mirror, const struct mirror_group *group,
+                                  const struct pair *pair, struct map *kept)
 {
     uint64_t key = hash_bytes(group->offsets.group.data, wire_string_bytes(group->offsets.group)) +
                    hash_bytes(&pair->partition->memory->key, sizeof(struct mirror_key));
-    int64_t *written = map_take(&mirror->written[group->type], key);
-    if (written == NULL) {
-        written = memory_allocate(sizeof *written);
-        *written = -1;
+    struct history *history = map_take(&mirror->written[group->type], key);
+    if (history == NULL) {
+        history = memory_allocate(sizeof *history);
+        *history = (struct history){.written = -1, .theirs = -1, .ours = -1};
     }
-    memory_free(map_put(kept, key, written));
-    return written;
+    memory_free(map_put(kept, key, history));
+    return history;
+}
+
+static void update_history(const struct pair *pair)
+{
+    struct history *history = pair->history;
+    int64_t ours = pair->ours != NULL ? pair->ours->offset : history->ours;
+    if (history->theirs >= 0 && history->theirs != pair->source_offset) {
+        history->last_commit = IN_SOURCE;
+    } else if (history->ours >= 0 && history->ours != ours && history->written != ours) {
+        history->last_commit = IN_TARGET;
+    }
+    history->theirs = pair->source_offset;
+    history->ours = ours;
 }
 
 /* Without marks, a new process cannot know who has written an offset.  It goes back, which repeats
@@ -140,8 +163,8 @@ static bool is_mirrored(const struct mirror *mirror, const struct pairs *pairs,
     if (is_from_mirror(pairs, pair) || pair->ours->has_epoch) {
         return is_from_mirror(pairs, pair);
     }
-    if (*pair->written >= 0) {
-        return *pair->written == pair->ours->offset;
+    if (pair->history->written >= 0) {
+        return pair->history->written == pair->ours->offset;
     }
     return !pair->theirs.has_mirror_mark && !pairs->ours->has_had_members &&
            mirror->mode != MIRROR_PROMOTES;
@@ -151,31 +174,35 @@ static bool is_mirrored(const struct mirror *mirror, const struct pairs *pairs,
  * had marks. */
 static bool lacks_mark(const struct pairs *pairs, const struct pair *pair)
 {
-    return pair->theirs.has_mirror_mark && !pair->ours->has_mirror_mark && *pair->written < 0 &&
-           !pair->ours->has_epoch && !pairs->ours->has_had_members &&
+    return pair->theirs.has_mirror_mark && !pair->ours->has_mirror_mark &&
+           pair->history->written < 0 && !pair->ours->has_epoch && !pairs->ours->has_had_members &&
            pair->ours->offset == pair->theirs.offset &&
            wire_string_same(pair->ours->metadata, pair->theirs.metadata);
 }
 
-/* Returns whether the group has gone back in the target, and rests in the source. */
-static bool is_rewound(const struct pairs *pairs, const struct pair *pair)
+/* Returns whether the group may have gone back in the target since its last commit in the source.
+ * An offset below the start of the log cannot stay, because a consumer would drop it. */
+static bool is_rewound(const struct mirror *mirror, const struct pairs *pairs,
+                       const struct pair *pair)
 {
     if (pair->ours == NULL || pair->ours->offset >= pair->theirs.offset ||
-        is_from_mirror(pairs, pair) || pairs->theirs->has_members) {
+        pair->ours->offset < mirror_due_start(mirror, pair->partition) ||
+        is_from_mirror(pairs, pair) || pair->history->last_commit == IN_SOURCE) {
         return false;
     }
-    if (*pair->written < 0) {
-        return is_from_consumer(pairs, pair);
+    if (pair->history->last_commit == IN_TARGET) { /* or that of a second mirror without marks */
+        return pair->theirs.has_mirror_mark || pair->ours->has_epoch ||
+               pairs->ours->has_had_members;
     }
-    return *pair->written == pair->theirs.offset &&
-           (pair->theirs.has_mirror_mark || pair->ours->has_epoch || pairs->ours->has_had_members);
+    return is_from_consumer(pairs, pair) ||
+           (pair->theirs.has_mirror_mark && mirror->mode == MIRROR_PROMOTES);
 }
 
 static bool is_change(const struct mirror *mirror, const struct pairs *pairs,
                       const struct pair *pair)
 {
     if (pair->ours == NULL || pair->ours->offset < pair->theirs.offset || lacks_mark(pairs, pair)) {
-        return !is_rewound(pairs, pair);
+        return !is_rewound(mirror, pairs, pair);
     }
     bool has_other_metadata = pair->ours->offset == pair->theirs.offset &&
                               !wire_string_same(pair->ours->metadata, pair->theirs.metadata);
@@ -205,17 +232,19 @@ static void note_own_progress(struct mirror *mirror, const struct pairs *pairs,
     if (pair->ours == NULL || is_from_mirror(pairs, pair)) {
         return;
     }
-    if (is_rewound(pairs, pair)) {
-        mirror_note(mirror,
+    if (is_rewound(mirror, pairs, pair)) {
+        mirror_fail(mirror,
                     "the group %s is behind in the target's %s, and stays there" REWOUND_ADVICE,
                     group, pair->theirs.topic);
-    } else if (pairs->theirs->type == MIRROR_SHARE_GROUPS && pair->is_ahead && *pair->written < 0) {
+    } else if (pairs->theirs->type == MIRROR_SHARE_GROUPS && pair->is_ahead &&
+               pair->history->written < 0) {
         mirror_note(mirror,
                     "the queue %s is ahead in the target's %s, and stays there: reset it unless "
                     "its workers have moved",
                     group, pair->theirs.topic);
     } else if ((pair->theirs.has_mirror_mark || pairs->ours->has_had_members) &&
-               *pair->written != pair->ours->offset && pair->ours->offset < pair->theirs.offset) {
+               pair->history->written != pair->ours->offset &&
+               pair->ours->offset < pair->theirs.offset) {
         mirror_note(mirror,
                     "the group %s goes forward in %s, to its offsets in the source: delete it "
                     "there if its consumers have moved",
@@ -247,20 +276,23 @@ static bool write_group(struct mirror *mirror, struct pairs *pairs)
             mirror_note(mirror, "the group %s goes back in %s, to its offsets in the source",
                         changes.group.data, pair->theirs.topic);
         }
-        if (is_change(mirror, pairs, pair) || pair->ours->offset <= pair->theirs.offset) {
-            *pair->written = pair->theirs.offset;
+        if (is_change(mirror, pairs, pair) || pair->ours->offset == pair->theirs.offset) {
+            pair->history->written = pair->history->ours = pair->theirs.offset;
+            pair->history->last_commit = IN_SOURCE;
         }
     }
     return error == WIRE_ERROR_NONE || !wire_error_is_retriable((enum wire_error)error);
 }
 
-static bool is_behind(const struct pair *pair)
+static bool is_behind(const struct pairs *pairs, const struct pair *pair)
 {
     if (pair->ours == NULL) {
         return true;
     }
-    /* A queue goes on from the start of the log, but a consumer drops a commit below it. */
-    int64_t floor = pair->ours->has_mirror_mark ? 0 : pair->partition->copy->range.start;
+    /* A queue goes on from the start of the log, but a new consumer drops a commit below it. */
+    bool goes_on = pairs->theirs->type == MIRROR_SHARE_GROUPS ||
+                   (pairs->ours->has_members && !pair->ours->has_mirror_mark);
+    int64_t floor = goes_on ? pair->partition->copy->range.start : 0;
     return MAX(pair->ours->offset, floor) < pair->theirs.offset;
 }
 
@@ -280,9 +312,10 @@ void mirror_write_groups(struct mirror *mirror, enum mirror_group_type type)
     for (size_t position = 0; (group = map_next(groups, &position)) != NULL;) {
         struct pairs pairs = pair_offsets(mirror, group, target);
         for (struct pair *pair = pairs.items; pair < pairs.items + pairs.count; pair++) {
-            pair->written = written_of(mirror, group, pair,
+            pair->history = history_of(mirror, group, pair,
                                        mirror->due->lacks_groups ? &mirror->written[type] : &kept);
-            if (pairs.ours->has_members && is_behind(pair)) {
+            update_history(pair);
+            if (pairs.ours->has_members && is_behind(&pairs, pair)) {
                 mirror_note(mirror,
                             "the group %s gets no offsets in %s while it has members in the target",
                             group->offsets.group.data, pair->theirs.topic);
@@ -305,12 +338,11 @@ static bool runs_ahead(const struct mirror *mirror, const struct mirror_partitio
 {
     const struct offset_range log = partition->copy->range;
     return mirror_partition_is_copied(partition) &&
-           (!mirror->has_written_cut || mirror->held != NULL ||
+           (!mirror->has_written_cut || !mirror->copies_first_records || mirror->held != NULL ||
             (log.start == log.end && log.end < partition->round_end_offset));
 }
 
-/* Returns false after a failure that the next group would meet too. */
-static bool begin_group(struct mirror *mirror, const struct pairs *pairs)
+static int16_t begin_group(struct mirror *mirror, const struct pairs *pairs)
 {
     struct group_offsets changes = {
         .group = pairs->theirs->offsets.group,
@@ -328,55 +360,73 @@ static bool begin_group(struct mirror *mirror, const struct pairs *pairs)
             *first = pair->theirs;
             first->offset = start;
             first->metadata = wire_string_from("");
-            *written_of(mirror, pairs->theirs, pair, &mirror->written[pairs->theirs->type]) =
-                first->offset;
+            history_of(mirror, pairs->theirs, pair, &mirror->written[pairs->theirs->type])
+                ->written = start;
         }
     }
-    return changes.count == 0 ||
-           !wire_error_is_retriable((enum wire_error)send_changes(mirror, pairs, &changes));
+    return (int16_t)(changes.count > 0 ? send_changes(mirror, pairs, &changes) : WIRE_ERROR_NONE);
 }
 
-static void hold_first_records(struct mirror *mirror)
+/* Returns whether all groups of the type have their offsets, or members in the target. */
+static bool begin_groups_of(struct mirror *mirror, enum mirror_group_type type,
+                            struct mirror_cut *target)
 {
-    for (int32_t i = 0; i < mirror->partition_count; i++) {
-        struct mirror_partition *partition = &mirror->partitions[i];
-        if (mirror_partition_is_copied(partition) &&
-            partition->copy->range.start == partition->copy->range.end) {
-            partition->is_checked = false;
-            mirror_note(mirror, "empty partitions wait until all groups have offsets in the "
-                                "target; mirror run --records-first copies them at once");
-        }
+    const struct map *groups = &mirror->cut->groups[type];
+    const struct mirror_group *group;
+    if (groups->count > 0) {
+        mirror_cut_read(mirror, mirror->target, type, target);
+    }
+    bool goes_on = !target->lacks_groups;
+    bool is_whole = goes_on;
+    for (size_t position = 0; goes_on && (group = map_next(groups, &position)) != NULL;) {
+        const struct pairs pairs = pair_offsets(mirror, group, target);
+        enum wire_error error = pairs.ours->has_members
+                                    ? WIRE_ERROR_NONE
+                                    : (enum wire_error)begin_group(mirror, &pairs);
+        is_whole &= error == WIRE_ERROR_NONE || error == WIRE_ERROR_NON_EMPTY_GROUP;
+        goes_on = !wire_error_is_retriable(error);
+        memory_free(pairs.items);
+    }
+    return is_whole;
+}
+
+static void hold_first_records(struct mirror *mirror, struct mirror_partition *partition)
+{
+    const struct offset_range log = partition->copy->range;
+    if (!mirror_partition_is_copied(partition) || log.start < log.end) {
+        return;
+    }
+    partition->limit_offset = MIN(partition->limit_offset, partition->round_end_offset);
+    if (MAX(log.end, partition->source_start_offset) < partition->round_end_offset) {
+        partition->is_checked = false;
+        mirror_note(mirror, "the first records of partitions wait until all groups have offsets in "
+                            "the target; mirror run --records-first copies them at once");
     }
 }
 
 void mirror_begin_groups(struct mirror *mirror)
 {
     bool is_due = false;
+    bool has_all_partitions = true;
     for (int32_t i = 0; i < mirror->partition_count; i++) {
         is_due |= runs_ahead(mirror, &mirror->partitions[i]);
+        has_all_partitions &= mirror->partitions[i].is_checked;
+    }
+    if (!is_due) {
+        return;
     }
     struct mirror_cut *target = mirror_cut_new();
-    bool is_whole = is_due && !mirror->cut->lacks_groups;
-    for (enum mirror_group_type type = 0; is_due && type < MIRROR_GROUP_TYPES; type++) {
-        const struct map *groups = &mirror->cut->groups[type];
-        const struct mirror_group *group;
-        if (groups->count > 0) {
-            mirror_cut_read(mirror, mirror->target, type, target);
-        }
-        bool goes_on = !target->lacks_groups;
-        for (size_t position = 0; goes_on && (group = map_next(groups, &position)) != NULL;) {
-            const struct pairs pairs = pair_offsets(mirror, group, target);
-            goes_on = pairs.ours->has_members || begin_group(mirror, &pairs);
-            memory_free(pairs.items);
-        }
-        is_whole &= goes_on;
+    bool is_whole = !mirror->cut->lacks_groups;
+    for (enum mirror_group_type type = 0; type < MIRROR_GROUP_TYPES; type++) {
+        is_whole &= begin_groups_of(mirror, type, target);
     }
     mirror_cut_free(target);
-    /* In a later outage of a coordinator, the standby needs the records of a new topic more. */
-    mirror->copies_first_records |= is_whole;
-    if (is_due && !mirror->copies_first_records) {
-        hold_first_records(mirror);
+    for (int32_t i = 0; !is_whole && !mirror->copies_first_records && i < mirror->partition_count;
+         i++) {
+        hold_first_records(mirror, &mirror->partitions[i]);
     }
+    /* In a later outage of a coordinator, the standby needs the records of a new topic more. */
+    mirror->copies_first_records |= is_whole && has_all_partitions;
 }
 
 /* ---- Reading back ---- */
@@ -384,7 +434,7 @@ void mirror_begin_groups(struct mirror *mirror)
 /* Returns whether the mirror has yet to bring the source's offset, or its reset. */
 static bool is_outdated(const struct pairs *pairs, const struct pair *pair)
 {
-    return is_behind(pair) || (pair->is_ahead && is_from_mirror(pairs, pair));
+    return is_behind(pairs, pair) || (pair->is_ahead && is_from_mirror(pairs, pair));
 }
 
 static void report_difference(struct mirror *mirror, const struct pairs *pairs,
@@ -416,7 +466,7 @@ static void compare_group(struct mirror *mirror, struct pairs *pairs, bool repor
         struct mirror_group_counts *of_topic = &counts[pair->partition->topic - mirror->topics];
         of_topic->compared++;
         of_topic->behind += is_outdated(pairs, pair);
-        if (reports && (is_behind(pair) || pair->is_ahead)) {
+        if (reports && (is_behind(pairs, pair) || pair->is_ahead)) {
             report_difference(mirror, pairs, pair);
         }
     }

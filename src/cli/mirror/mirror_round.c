@@ -145,7 +145,9 @@ bool mirror_is_following(const struct mirror *mirror)
 {
     for (int32_t i = 0; i < mirror->partition_count; i++) {
         const struct mirror_partition *partition = &mirror->partitions[i];
-        if (mirror_partition_is_copied(partition) &&
+        bool is_held =
+            !mirror->copies_first_records && partition->next_offset >= partition->limit_offset;
+        if (mirror_partition_is_copied(partition) && !is_held &&
             mirror_pass_of(partition->topic) == MIRROR_PASS_RECORDS) {
             return true;
         }
