@@ -6,6 +6,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from cluster import wait_for
 from messages import Client, batch, batches
+from operating import create_on, fitness, write
 
 NONE, NOT_LEADER_OR_FOLLOWER, FENCED, UNKNOWN_EPOCH = 0, 6, 74, 75
 SESSION_NOT_FOUND, WRONG_SESSION_EPOCH, TOPIC_ID_ERROR = 70, 71, 106
@@ -221,6 +222,26 @@ def test_a_client_reads_from_the_replica_in_its_rack(make_cluster):
             answer = client.ask(name, version)
             racks = {each.get("node_id", each.get("broker_id")): each["rack"] for each in answer["brokers"]}
             assert racks == {n: f"rack-{n}" for n in cluster.brokers}
+
+
+def test_a_follower_with_a_full_disk_gets_no_readers_and_keeps_none(make_cluster):
+    cluster = racked_cluster(make_cluster)
+    create_on(cluster, "work", [1, 2, 3])
+    write(cluster, "work")
+    near = cluster.brokers[3]
+
+    def read_at(broker):
+        with Client(broker.kafka_port) as client:
+            return told(fetch(client, places("work", {"partition": 0}), version=11, rack_id="rack-3"))[0]
+    wait_for(lambda: read_at(near)["records"], "a read from the follower")
+    near.stop()
+    near.extra["disk_reserve_bytes"] = 1 << 48
+    near.start()
+    wait_for(lambda: fitness(cluster.brokers[1], 3) == "disk_full", "the verdict")
+    for _ in range(2):
+        write(cluster, "work")
+        assert read_at(cluster.leader_of("work"))["preferred_read_replica"] == -1
+        assert read_at(near)["error_code"] == NOT_LEADER_OR_FOLLOWER
 
 
 def test_clients_do_not_read_from_followers_by_default(make_cluster):

@@ -4,15 +4,28 @@
  */
 #include "broker/partition/read_replica.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "broker/partition/partition_state.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
 
 static bool stands_in(const struct broker_shard *shard, uint32_t broker_id, struct wire_string rack)
 {
     const struct cluster_broker *broker = cluster_broker_find(shard->metadata, broker_id);
     return broker != NULL && wire_string_equal(rack, broker->rack);
+}
+
+/* A client would wait at a follower that gets no new records.  Leader and follower both ask this,
+ * because the client returns to the leader only after an error. */
+static bool keeps_up(const struct partition *partition, uint32_t broker_id)
+{
+    const struct broker_shard *shard = partition->shard;
+    const struct leader_in_sync in_sync =
+        leader_table_in_sync(shard->leaders, partition->spec.raft_group_id);
+    return fitness_serves_reads(broker_fitness(shard, broker_id)) &&
+           (in_sync.count == 0 || array_has_id(in_sync.broker_ids, in_sync.count, broker_id));
 }
 
 /* Each replica deletes old segments at its own time.  A follower may already have deleted the
@@ -47,7 +60,8 @@ uint32_t read_replica_choose(const struct partition *partition, struct wire_stri
         bool can = member->node_id != shard->broker_id && member->is_voter && member->is_active &&
                    member->match_index >= index;
         if (can && (best == NULL || member->match_index > best->match_index) &&
-            stands_in(shard, member->node_id, rack) && broker_is_live(shard, member->node_id)) {
+            stands_in(shard, member->node_id, rack) && broker_is_live(shard, member->node_id) &&
+            keeps_up(partition, member->node_id)) {
             best = member;
         }
     }
@@ -59,5 +73,5 @@ bool read_replica_may_serve(const struct partition *partition)
     const struct broker_shard *shard = partition->shard;
     return shard->config->enable_follower_read && partition->state == PARTITION_RUNNING &&
            partition->leadership.leader != 0 && partition->leadership.leader != shard->broker_id &&
-           !replica_group_is_joining(partition->group);
+           !replica_group_is_joining(partition->group) && keeps_up(partition, shard->broker_id);
 }

@@ -76,6 +76,11 @@ static inline enum fitness fitness_worse(enum fitness one, enum fitness other)
     return fitness_is_better(one, other) ? other : one;
 }
 
+static inline bool fitness_serves_reads(enum fitness fitness)
+{
+    return fitness_is_better(fitness, FITNESS_NO_TOKEN_KEYS);
+}
+
 static inline bool fitness_takes_data(enum fitness fitness)
 {
     return fitness_is_better(fitness, FITNESS_DISK_FULL);

@@ -733,6 +733,9 @@ static void the_leader_sends_clients_to_their_rack(void **state)
     assert_int_equal(fetch_in_rack(&fixture, "", 0).preferred_read_replica, -1);
     assert_int_equal(fetch_in_rack(&fixture, "z", 0).preferred_read_replica, -1);
     /* A follower that is not in touch, is behind, or may not serve reads. */
+    fake_leaders_say_in_sync(2);
+    assert_int_equal(fetch_in_rack(&fixture, "c", 0).preferred_read_replica, -1);
+    fake_leaders_say_in_sync(3);
     fake_group_set_active(group, 2);
     assert_int_equal(fetch_in_rack(&fixture, "c", 0).preferred_read_replica, -1);
     fake_group_set_active(group, 3);
