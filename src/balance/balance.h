@@ -68,6 +68,7 @@ struct balance_partition {
     uint32_t topic;         /* any number that the partitions of one topic share */
     bool is_explicit;       /* an operator has assigned it: moves only off leaving brokers */
     bool is_moving;         /* moves again only off leaving and dead brokers */
+    uint16_t successors;    /* a bit for each replica that a move off a leaving broker adds */
     struct balance_replicas replicas; /* the target of a running move */
 };
 

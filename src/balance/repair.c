@@ -37,9 +37,17 @@ static bool can_take(const struct replica *replica, uint32_t to, int64_t percent
 
 /* ---- The goals: which replicas must move, and which brokers may take them ---- */
 
-static bool is_on_leaver(const struct replica *replica)
+static bool holds_up_leaver(const struct replica *replica)
 {
-    return replica->layout->brokers[replica->from].given->is_leaving;
+    const struct layout_broker *broker = &replica->layout->brokers[replica->from];
+    const struct balance_partition *given = replica->partition->given;
+    for (uint32_t i = 0;
+         broker->given->state == BALANCE_BROKER_LONG_DOWN && i < given->replicas.count; i++) {
+        if (given->replicas.brokers[i] == replica->from && (given->successors >> i & 1) != 0) {
+            return true;
+        }
+    }
+    return broker->given->is_leaving;
 }
 
 static bool stays(const struct replica *replica, uint32_t to)
@@ -116,7 +124,7 @@ static const struct {
     bool (*must_move)(const struct replica *replica);
     bool (*may_take)(const struct replica *replica, uint32_t to);
 } goals[] = {
-    [BALANCE_LEAVING] = {is_on_leaver, stays},
+    [BALANCE_LEAVING] = {holds_up_leaver, stays},
     [BALANCE_RACKS] = {shares_rack, is_in_emptier_rack},
     [BALANCE_DEAD] = {is_on_dead_broker, gives_rack_no_majority},
     [BALANCE_DISK] = {is_on_filling_disk, has_emptier_disk},
@@ -152,6 +160,25 @@ static bool is_better(const struct rank *one, const struct rank *other)
     return one->keys[i] < other->keys[i];
 }
 
+/* A leaving broker that runs can keep its replica while the right rack's broker restarts. */
+static bool awaits_better_rack(const struct replica *replica, uint32_t best)
+{
+    const struct layout *layout = replica->layout;
+    if (!runs(&layout->brokers[replica->from]) ||
+        layout_keeps_racks(layout, replica->partition, replica->from, best)) {
+        return false;
+    }
+    for (uint32_t to = 0; to < layout->broker_count; to++) {
+        const struct balance_broker *given = layout->brokers[to].given;
+        if (given->state == BALANCE_BROKER_DOWN && !given->is_leaving &&
+            !replicas_have(&replica->partition->replicas, to) &&
+            layout_keeps_racks(layout, replica->partition, replica->from, to)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void repair_replica(const struct replica *replica, enum balance_goal goal)
 {
     uint32_t best = NO_BROKER;
@@ -167,7 +194,7 @@ static void repair_replica(const struct replica *replica, enum balance_goal goal
             best_rank = rank;
         }
     }
-    if (best != NO_BROKER) {
+    if (best != NO_BROKER && (goal != BALANCE_LEAVING || !awaits_better_rack(replica, best))) {
         layout_move(replica->layout, LAYER_REPLICAS, replica->partition, replica->from, best, goal);
     }
 }

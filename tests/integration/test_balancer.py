@@ -1,4 +1,5 @@
 """The balancer beside moves that are stuck, refused or cancelled."""
+import pytest
 from cluster import wait_for
 from messages import Client
 from operating import create_on, fitness, join, plan, write
@@ -63,8 +64,9 @@ def test_a_balance_fails_with_the_reason_of_a_refused_move(make_cluster):
     assert "too few to elect a leader" in result.stderr
 
 
-def test_a_move_to_a_broker_that_dies_gets_another_target(make_cluster):
-    cluster = make_cluster(size=4, tls=False, **REPAIRING)
+@pytest.mark.parametrize("auto_balance", ["repair", "off"])
+def test_a_move_to_a_broker_that_dies_gets_another_target(make_cluster, auto_balance):
+    cluster = make_cluster(size=4, tls=False, **{**REPAIRING, "auto_balance": auto_balance})
     join(cluster, range(1, 5))
     create_filled(cluster, "t", 1)
     (source,) = replicas(cluster, "t")

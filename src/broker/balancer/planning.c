@@ -23,6 +23,7 @@
 #define AMOUNT_MAX (1LL << 50) /* of a report, so that no sum overflows */
 
 _Static_assert(BALANCE_REPLICAS_MAX == CLUSTER_REPLICAS_MAX, "the planner takes every partition");
+_Static_assert(BALANCE_REPLICAS_MAX <= 16, "successors has a bit for each replica");
 
 struct survey {
     struct relayed relayed;
@@ -93,6 +94,23 @@ static bool copy_replicas(const struct balance_input *input, const struct cluste
     return true;
 }
 
+static uint16_t find_successors(const struct cluster_metadata *metadata,
+                                const struct cluster_partition *partition)
+{
+    uint32_t added = 0;
+    bool has_leaver = false;
+    for (uint32_t i = 0; i < partition->replica_count; i++) {
+        if (partition->states[i] == CLUSTER_REPLICA_REMOVING) {
+            const struct cluster_broker *broker =
+                cluster_broker_find(metadata, partition->replicas[i]);
+            has_leaver |= broker != NULL && broker->is_leaving;
+        } else if (partition->states[i] == CLUSTER_REPLICA_ADDING) {
+            added |= 1U << i;
+        }
+    }
+    return has_leaver ? (uint16_t)added : 0;
+}
+
 static void copy_assignment(const struct broker_shard *shard, struct planning *planning)
 {
     const struct cluster_metadata *metadata = shard->metadata;
@@ -123,6 +141,7 @@ static void copy_assignment(const struct broker_shard *shard, struct planning *p
                 .topic = (uint32_t)position,
                 .is_explicit = from->is_explicit && !planning->scope.includes_explicit,
                 .is_moving = cluster_partition_is_moving(from),
+                .successors = find_successors(metadata, from),
             };
             input->partition_count += copy_replicas(input, from, &to->replicas);
         }

@@ -237,6 +237,20 @@ static void test_a_leaving_broker_is_emptied_into_its_rack_where_there_is_room(v
     random_cluster_free(&input);
 }
 
+static void test_a_leaving_broker_waits_for_a_restart_in_its_rack(void **state)
+{
+    (void)state;
+    struct balance_input input = cluster_of(1, (struct cluster_shape){6, 3, 3, 2, 20, 30, 3});
+    int64_t bytes = bytes_on(&input, 0);
+    input.last_goal = BALANCE_LEAVING;
+    input.brokers[0].is_leaving = true;
+    input.brokers[3].state = BALANCE_BROKER_DOWN;
+    assert_int_equal(settle(&input), 0);
+    input.brokers[3].state = BALANCE_BROKER_LONG_DOWN;
+    assert_int_equal(settle(&input), bytes);
+    random_cluster_free(&input);
+}
+
 /* Earlier releases sent leaders round the brokers in step with the shards. */
 static void test_leaders_in_step_with_shards_are_spread(void **state)
 {
@@ -271,6 +285,7 @@ int main(void)
         cmocka_unit_test(test_only_a_broker_that_stays_down_alone_is_replaced),
         cmocka_unit_test(test_a_filling_disk_is_relieved_unless_all_are_as_full),
         cmocka_unit_test(test_a_leaving_broker_is_emptied_into_its_rack_where_there_is_room),
+        cmocka_unit_test(test_a_leaving_broker_waits_for_a_restart_in_its_rack),
         cmocka_unit_test(test_leaders_in_step_with_shards_are_spread),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
