@@ -48,6 +48,7 @@ enum problem {
     MANY_PRODUCERS,
     CONNECTIONS_FULL,
     TOO_FEW_REPLICAS,
+    UNDER_MIN_ISR,
     UNKNOWN_LEADER_RACK,
     FENCED_FROM_ARCHIVE,
     OTHER_ARCHIVE,
@@ -142,6 +143,9 @@ static const struct problem_row {
                              "Compare it with the key rack of the brokers."},
     [TOO_FEW_REPLICAS] = {"too_few_replicas", false,
                           "Writes with acks=all fail. Lower min.insync.replicas, or add replicas."},
+    [UNDER_MIN_ISR] = {"under_min_isr_partitions", false,
+                       "Writes with acks=all fail. Start the brokers that are down, or lower "
+                       "min.insync.replicas."},
 };
 
 struct findings {
@@ -342,6 +346,7 @@ static const struct view_partition *find_example(const struct filtered_view *fil
             const struct view_partition *partition = &topic->partitions[j];
             if (problem == LEADERLESS               ? partition->leader != 0
                 : problem == TOO_FEW_REPLICAS       ? !has_too_few_replicas(topic)
+                : problem == UNDER_MIN_ISR          ? !partition->is_under_min_isr
                 : problem == PARTITIONS_IN_ONE_RACK ? !partition->needs_one_rack
                                                     : !partition->is_under_replicated) {
                 continue;
@@ -388,6 +393,8 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
     check_partitions(&findings, filtered, LEADERLESS, view->leaderless, "no leader");
     check_partitions(&findings, filtered, UNDER_REPLICATED, view->under_replicated,
                      "too few replicas in sync");
+    check_partitions(&findings, filtered, UNDER_MIN_ISR, view->under_min_isr,
+                     "fewer replicas in sync than min.insync.replicas");
     int64_t unwritable = 0;
     for (size_t i = 0; i < view->topic_count; i++) {
         unwritable += has_too_few_replicas(&view->topics[i]) ? view->topics[i].partition_count : 0;

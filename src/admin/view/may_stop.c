@@ -8,10 +8,12 @@
 #include "base/memory.h"
 #include "cluster/cluster.h"
 
+#include <sys/param.h>
+
 /* The groups that would stop together with one broker. */
 struct dependants {
     json_int_t waiting;      /* until their other replicas are in sync */
-    json_int_t unreplicated; /* have fewer than three replicas, so waiting does not help */
+    json_int_t unreplicated; /* need all their replicas, so waiting does not help */
     uint32_t awaited_broker;
 };
 
@@ -59,7 +61,7 @@ static bool keeps_up(const struct cluster_view *view, const struct view_partitio
 }
 
 static void count_group(const struct cluster_view *view, const struct view_partition *group,
-                        struct dependants *all)
+                        int64_t in_sync_min, struct dependants *all)
 {
     for (uint32_t i = 0; i < group->replica_count; i++) {
         const struct view_broker *broker = view_broker(view, group->replicas[i].broker_id);
@@ -73,11 +75,13 @@ static void count_group(const struct cluster_view *view, const struct view_parti
             left += stands_in;
             awaited = j != i && votes(other) && !stands_in ? other->broker_id : awaited;
         }
-        if (broker != NULL && votes(&group->replicas[i]) && 2 * left <= voters) {
+        if (broker != NULL && votes(&group->replicas[i])) {
+            int64_t needed = MAX(voters / 2 + 1, in_sync_min);
+            bool waits = voters >= 3 && left < MIN(needed, voters - 1);
             struct dependants *found = &all[broker - view->brokers];
-            found->unreplicated += voters < 3;
-            found->waiting += voters >= 3;
-            found->awaited_broker = voters >= 3 ? awaited : found->awaited_broker;
+            found->unreplicated += needed >= voters;
+            found->waiting += waits;
+            found->awaited_broker = waits ? awaited : found->awaited_broker;
         }
     }
 }
@@ -85,12 +89,14 @@ static void count_group(const struct cluster_view *view, const struct view_parti
 static json_t *reason_of(const struct dependants *found)
 {
     if (found->waiting > 0) {
-        return json_sprintf("Raft groups would lose their majority (%lld); wait for broker %u",
+        return json_sprintf("Raft groups would lose their majority or min.insync.replicas (%lld); "
+                            "wait for broker %u",
                             found->waiting, found->awaited_broker);
     }
     return found->unreplicated > 0
-               ? json_sprintf("Raft groups with fewer than three replicas would be offline (%lld)",
-                              found->unreplicated)
+               ? json_sprintf(
+                     "Raft groups that need all their replicas would take no writes (%lld)",
+                     found->unreplicated)
                : json_null();
 }
 
@@ -98,10 +104,12 @@ void may_stop_judge(const struct cluster_view *view, json_t *document)
 {
     struct dependants *all = memory_allocate_zeroed(view->broker_count * sizeof *all);
     json_t *rows = json_array();
-    count_group(view, &view->controller_group, all);
+    count_group(view, &view->controller_group, 0, all);
     for (size_t i = 0; i < view->topic_count; i++) {
-        for (uint32_t j = 0; j < view->topics[i].partition_count; j++) {
-            count_group(view, &view->topics[i].partitions[j], all);
+        const struct view_topic *topic = &view->topics[i];
+        for (uint32_t j = 0; j < topic->partition_count; j++) {
+            count_group(view, &topic->partitions[j],
+                        topic->is_internal ? 0 : topic->insync_replicas_min, all);
         }
     }
     for (size_t i = 0; i < view->broker_count; i++) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * may_stop.h -- says for each broker whether all Raft groups keep a majority in sync without it.
+ * may_stop.h -- says for each broker whether all Raft groups take writes without it.
  *
  * Does no I/O.  Locality: the owner of the view.
  */

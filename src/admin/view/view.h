@@ -88,6 +88,7 @@ struct view_partition {
     uint32_t replica_count;
     struct view_replica *replicas;
     bool is_under_replicated;
+    bool is_under_min_isr; /* and has enough replicas */
     bool is_moving;
     bool needs_one_rack; /* for its majority, although the racks allow better */
     const struct survey_broker_response_replica
@@ -202,6 +203,7 @@ struct cluster_view {
     int64_t omitted_groups;
     int64_t brokers_live;
     int64_t needing_one_rack;
+    int64_t under_min_isr;
     int64_t leaderless;
     int64_t under_replicated;
     struct traffic traffic;

@@ -84,7 +84,7 @@ static void lay_broker(struct broker_shard *shard, struct cluster_view *view,
  * not missed. */
 static void lay_partition(const struct broker_shard *shard, struct cluster_view *view,
                           const struct cluster_partition *known, struct view_partition *partition,
-                          uint32_t spreadable)
+                          uint32_t spreadable, int64_t in_sync_min)
 {
     struct partition_status reported;
     bool fits = partition_status_get(shard, known, &view->arena, &reported);
@@ -112,6 +112,10 @@ static void lay_partition(const struct broker_shard *shard, struct cluster_view 
     view->needing_one_rack += partition->needs_one_rack;
     partition->is_under_replicated =
         partition->leader != 0 && reported.in_sync_count < (int32_t)voter_count;
+    partition->is_under_min_isr = partition->is_under_replicated &&
+                                  reported.in_sync_count < in_sync_min &&
+                                  in_sync_min > voter_count / 2 + 1 && in_sync_min <= voter_count;
+    view->under_min_isr += partition->is_under_min_isr;
 }
 
 static const char *override_text(struct cluster_view *view, const struct topic_config *config,
@@ -142,7 +146,8 @@ static void lay_topic(const struct broker_shard *shard, struct cluster_view *vie
         .partition_count = known->partition_count,
     };
     for (uint32_t i = 0; i < known->partition_count; i++) {
-        lay_partition(shard, view, &known->partitions[i], &topic->partitions[i], spreadable);
+        lay_partition(shard, view, &known->partitions[i], &topic->partitions[i], spreadable,
+                      topic->is_internal ? 0 : topic->insync_replicas_min);
     }
 }
 

@@ -64,9 +64,9 @@ const struct tool_command command_cluster_may_stop = {
     .usage = "BROKER",
     .text = "Says whether all partitions go on when a broker stops now.",
     .details = "The exit status is 0 when it may stop, 3 when not, and 1 without an answer.",
-    .options = TOOL_OPTIONS(
-        {"--wait", 0, "DURATION", "wait up to so long for the other replicas"},
-        {"--allow-unreplicated", 0, NULL, "accept the stop of groups with 1 or 2 replicas"}),
+    .options = TOOL_OPTIONS({"--wait", 0, "DURATION", "wait up to so long for the other replicas"},
+                            {"--allow-unreplicated", 0, NULL,
+                             "accept the stop of groups that need all their replicas"}),
     .examples = TOOL_EXAMPLES("flotilla cluster may-stop 2 --wait 10m"),
     .positionals_max = 1,
     .run = run_cluster_may_stop,

@@ -17,7 +17,7 @@
 #define REWOUND_ADVICE                                                                             \
     ": delete its offsets in the source if its consumers have moved, or else in the target"
 
-/* What this process has seen of a group in a partition.  An unknown offset is -1. */
+/* The offsets that this process has seen of a group in a partition; -1: unknown. */
 struct history {
     int64_t written; /* the last offset that the target got from the source */
     int64_t theirs;  /* in the last round, as the next field */
