@@ -201,9 +201,22 @@ def test_a_moved_consumer_keeps_its_rewind_while_its_group_rests_in_the_source(p
         commit(pair.ours, "replay", "replay", 2)
         wait_for(lambda: output().count("the group replay is behind") == 2, "a round after the rewind")
     assert "delete its offsets in the source" in pair.refusal("promote replay")
+    pair.source.tool("topic", "trim", "replay", "--before", 3)
+    pair.refusal("promote replay")
     pair.source.tool("group", "delete", "replay")
     said(pair, "promote replay")
-    assert pair.ours.group_offset("replay", "replay") == 2
+    assert pair.ours.group_offset("replay", "replay") == 3
+
+
+def test_a_running_mirror_keeps_the_rewind_of_a_queue(pair):
+    pair.source.create_topic("again")
+    pair.write("again", *"abc")
+    pair.source.tool("queue", "reset", "again", "--topic", "again", "--to", 3)
+    with pair.following("again") as (_, output):
+        wait_for(lambda: "caught up" in output(), "the first round")
+        pair.target.tool("queue", "reset", "again", "--topic", "again", "--to", 1)
+        wait_for(lambda: "the group again is behind" in output(), "a round after the rewind")
+    assert queue_starts(pair.target, "again") == [1]
 
 
 def test_a_trial_in_the_standby_leaves_no_commit_behind(pair):
@@ -226,10 +239,12 @@ def test_an_empty_partition_holds_no_commit_while_another_group_is_unread(pair):
     pair.source.create_topic("half-empty", 2)
     pair.write("half-empty", "a")
     pair.catch_up("half-empty")
+    pair.write("half-empty", "b", partition=1)
+    pair.source.create_topic("all-empty")
     for group in ("readable", "unreadable"):
         commit(pair.theirs, group, "half-empty", 1)
     with fault(pair.source, "OffsetFetch", "--group", "unreadable", "--error", "UNKNOWN_SERVER_ERROR"):
-        pair.refusal("run --exit half-empty")
+        pair.refusal("run --exit half-empty all-empty")
     assert pair.ours.group_offset("readable", "half-empty") == 1
 
 

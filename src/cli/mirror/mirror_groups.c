@@ -148,7 +148,7 @@ static void update_history(const struct pair *pair)
     int64_t ours = pair->ours != NULL ? pair->ours->offset : history->ours;
     if (history->theirs >= 0 && history->theirs != pair->source_offset) {
         history->last_commit = IN_SOURCE;
-    } else if (history->ours >= 0 && history->ours != ours && history->written != ours) {
+    } else if (history->ours >= 0 && history->ours > ours) {
         history->last_commit = IN_TARGET;
     }
     history->theirs = pair->source_offset;
@@ -180,19 +180,17 @@ static bool lacks_mark(const struct pairs *pairs, const struct pair *pair)
            wire_string_same(pair->ours->metadata, pair->theirs.metadata);
 }
 
-/* Returns whether the group may have gone back in the target since its last commit in the source.
- * An offset below the start of the log cannot stay, because a consumer would drop it. */
+/* Returns whether the group may have gone back in the target since the source's last commit. */
 static bool is_rewound(const struct mirror *mirror, const struct pairs *pairs,
                        const struct pair *pair)
 {
-    if (pair->ours == NULL || pair->ours->offset >= pair->theirs.offset ||
-        pair->ours->offset < mirror_due_start(mirror, pair->partition) ||
-        is_from_mirror(pairs, pair) || pair->history->last_commit == IN_SOURCE) {
+    if (pair->ours == NULL || pair->ours->has_mirror_mark ||
+        pair->history->last_commit == IN_SOURCE ||
+        MAX(pair->ours->offset, mirror_due_start(mirror, pair->partition)) >= pair->theirs.offset) {
         return false;
     }
-    if (pair->history->last_commit == IN_TARGET) { /* or that of a second mirror without marks */
-        return pair->theirs.has_mirror_mark || pair->ours->has_epoch ||
-               pairs->ours->has_had_members;
+    if (pair->history->last_commit == IN_TARGET) { /* a second mirror would go forward by itself */
+        return true;
     }
     return is_from_consumer(pairs, pair) ||
            (pair->theirs.has_mirror_mark && mirror->mode == MIRROR_PROMOTES);
@@ -229,7 +227,7 @@ static void note_own_progress(struct mirror *mirror, const struct pairs *pairs,
                               const struct pair *pair)
 {
     const char *group = pairs->theirs->offsets.group.data;
-    if (pair->ours == NULL || is_from_mirror(pairs, pair)) {
+    if (pair->ours == NULL || (is_from_mirror(pairs, pair) && !is_rewound(mirror, pairs, pair))) {
         return;
     }
     if (is_rewound(mirror, pairs, pair)) {
@@ -265,8 +263,13 @@ static bool write_group(struct mirror *mirror, struct pairs *pairs)
     }
     confirm_ahead(mirror, pairs);
     for (const struct pair *pair = pairs->items; pair < end; pair++) {
+        int64_t start = mirror_due_start(mirror, pair->partition);
         if (is_change(mirror, pairs, pair)) {
             changes.items[changes.count++] = pair->theirs;
+        } else if (is_rewound(mirror, pairs, pair) && pair->ours->offset < start) {
+            changes.items[changes.count] = *pair->ours; /* a consumer would drop it */
+            changes.items[changes.count++].offset = start;
+            pair->history->last_commit = IN_TARGET;
         }
     }
     int16_t error =
@@ -360,8 +363,9 @@ static int16_t begin_group(struct mirror *mirror, const struct pairs *pairs)
             *first = pair->theirs;
             first->offset = start;
             first->metadata = wire_string_from("");
-            history_of(mirror, pairs->theirs, pair, &mirror->written[pairs->theirs->type])
-                ->written = start;
+            struct history *history =
+                history_of(mirror, pairs->theirs, pair, &mirror->written[pairs->theirs->type]);
+            history->written = history->ours = start;
         }
     }
     return (int16_t)(changes.count > 0 ? send_changes(mirror, pairs, &changes) : WIRE_ERROR_NONE);
@@ -390,16 +394,23 @@ static bool begin_groups_of(struct mirror *mirror, enum mirror_group_type type,
     return is_whole;
 }
 
+static bool is_empty_copy(const struct mirror_topic *topic)
+{
+    for (int32_t i = 0; topic->is_copied && i < topic->from->partition_count; i++) {
+        if (topic->partitions[i].copy->range.start < topic->partitions[i].copy->range.end) {
+            return false;
+        }
+    }
+    return topic->is_copied;
+}
+
 static void hold_first_records(struct mirror *mirror, struct mirror_partition *partition)
 {
     const struct offset_range log = partition->copy->range;
-    if (!mirror_partition_is_copied(partition) || log.start < log.end) {
-        return;
-    }
     partition->limit_offset = MIN(partition->limit_offset, partition->round_end_offset);
     if (MAX(log.end, partition->source_start_offset) < partition->round_end_offset) {
         partition->is_checked = false;
-        mirror_note(mirror, "the first records of partitions wait until all groups have offsets in "
+        mirror_note(mirror, "the first records of topics wait until all groups have offsets in "
                             "the target; mirror run --records-first copies them at once");
     }
 }
@@ -421,9 +432,12 @@ void mirror_begin_groups(struct mirror *mirror)
         is_whole &= begin_groups_of(mirror, type, target);
     }
     mirror_cut_free(target);
-    for (int32_t i = 0; !is_whole && !mirror->copies_first_records && i < mirror->partition_count;
-         i++) {
-        hold_first_records(mirror, &mirror->partitions[i]);
+    for (int32_t i = 0; i < mirror->source.topic_count; i++) {
+        const struct mirror_topic *topic = &mirror->topics[i];
+        bool is_held = !is_whole && !mirror->copies_first_records && is_empty_copy(topic);
+        for (int32_t j = 0; is_held && j < topic->from->partition_count; j++) {
+            hold_first_records(mirror, &topic->partitions[j]);
+        }
     }
     /* In a later outage of a coordinator, the standby needs the records of a new topic more. */
     mirror->copies_first_records |= is_whole && has_all_partitions;
