@@ -20,6 +20,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define MS_NS 1000000ULL
 #define CONNECT_MS 1000
 /* After a TLS handshake has timed out.  Brokers that lack processor time would otherwise spend all
  * of it on handshakes that the other side has given up. */
@@ -33,6 +34,7 @@
 #define SILENT_NS 10000000000ull
 #define IDLE_PINGS_A_TURN 8
 #define IDLE_PING_TURNS_MAX 10
+#define PEAK_KEPT_PERCENT 95ULL
 #define SWEEP_TURNS 60
 /* So few brokers share all their groups, and every shard dials them in advance. */
 #define FEW_BROKERS 3
@@ -55,6 +57,9 @@ struct peer_link {
     uint32_t backoff_ms;
     struct peer_status status;
     struct lasting_delay round_trip;
+    struct lasting_delay comparable_trip;
+    uint64_t delivered_bytes; /* up to the last answered ping */
+    uint64_t delivered_ns;
     bool is_wanted; /* since the last sweep */
     bool is_unused; /* closed by a sweep */
     bool is_shared; /* the other shards have its status */
@@ -167,6 +172,8 @@ static void link_ready(struct peer_dial *dial)
     link->status.attached_ns = io_now_ns(shard->loop);
     note_response(link); /* the hello */
     link->ping_sent_ns = 0;
+    link->delivered_bytes = 0;
+    link->delivered_ns = link->status.attached_ns;
     link->status.disk_answers = true;
     link->status.fitness = FITNESS_STARTING; /* until the first ping */
     link->status.reached_count = 0;
@@ -233,6 +240,31 @@ static void note_time(struct peer_link *link, const struct peer_ping_response *r
     link->status.has_time = has_time;
 }
 
+/* A ping waits behind this broker's own appends, and that load would follow the leaderships to any
+ * other broker.  So the end that sends more is judged by the quicker of the two connections. */
+static void note_round_trip(struct peer_link *link, const struct peer_ping_response *response)
+{
+    struct peer_status *status = &link->status;
+    uint64_t now_ns = io_clock_ns(link->links->shard->loop);
+    uint64_t trip_ns = now_ns - link->ping_due_ns;
+    uint64_t reverse_ns = response->reverse_trip_ms * MS_NS;
+    uint64_t bytes =
+        link->way.end > link->delivered_bytes ? link->way.end - link->delivered_bytes : 0;
+    uint32_t bytes_per_ms = (uint32_t)(bytes / ((now_ns - link->delivered_ns) / MS_NS + 1));
+    status->latest_trip_ms = (uint32_t)(trip_ns / MS_NS);
+    status->peak_bytes_per_ms = (uint32_t)(status->peak_bytes_per_ms * PEAK_KEPT_PERCENT / 100);
+    if (status->latest_trip_ms < FITNESS_SLOW_MS && bytes_per_ms > status->peak_bytes_per_ms) {
+        status->peak_bytes_per_ms = bytes_per_ms;
+    }
+    link->delivered_bytes += bytes;
+    link->delivered_ns = now_ns;
+
+    bool sends_more = ping_version(link) >= 4 && bytes_per_ms > response->reverse_bytes_per_ms;
+    status->round_trip_ms = lasting_delay_add(&link->round_trip, trip_ns);
+    status->comparable_trip_ms = lasting_delay_add(
+        &link->comparable_trip, sends_more && reverse_ns < trip_ns ? reverse_ns : trip_ns);
+}
+
 /* Older brokers tell no fitness and no window, and count as fit. */
 static void note_fitness(struct peer_link *link, const struct peer_ping_response *response)
 {
@@ -246,8 +278,6 @@ static void note_fitness(struct peer_link *link, const struct peer_ping_response
     status->disk_answers = response->disk_answers;
     status->flush_ms = response->flush_ms;
     status->nearest_ms = response->round_trip_ms;
-    status->round_trip_ms =
-        lasting_delay_add(&link->round_trip, io_clock_ns(shard->loop) - link->ping_due_ns);
     if (ping_version(link) >= 3) {
         replica_peer_set_window(shard->replicas, link->broker_id, response->window_bytes);
     }
@@ -276,6 +306,7 @@ static bool link_responded(struct peer_dial *dial, const uint8_t *frame, size_t 
     }
     peer_request_count(link->links->shard, PEER_PING_TYPE, true, link->ping_sent_ns);
     note_time(link, &response);
+    note_round_trip(link, &response);
     note_fitness(link, &response);
     note_response(link);
     arena_free(&arena);

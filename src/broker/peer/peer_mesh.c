@@ -76,7 +76,7 @@ static void compare_delays(const struct broker_shard *shard, struct peer_mesh *m
         keep_two_lowest(flushes,
                         fitness_takes_data(status->fitness) ? status->flush_ms : UINT32_MAX);
         keep_two_lowest(nearest, status->nearest_ms);
-        keep_two_lowest(own, status->round_trip_ms);
+        keep_two_lowest(own, status->comparable_trip_ms);
         if (status->round_trip_ms > mesh->slowest_ms) {
             mesh->slowest_ms = status->round_trip_ms;
             mesh->slowest_to = status->broker_id;

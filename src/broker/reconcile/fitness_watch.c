@@ -11,6 +11,7 @@
 #include "broker/partition/partition.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/peer/peer_link.h"
 #include "broker/peer/peer_mesh.h"
 #include "broker/reconcile/vote_watch.h"
 #include "broker/state/broker_process.h"
@@ -23,6 +24,7 @@
 #define CUT_OFF_MS_MIN 5000
 #define CUT_OFF_ELECTION_TIMEOUTS 5 /* longer than an election with one split vote takes */
 #define FULL_MEMORY_LOOKS 20
+#define DISK_SAMPLE_LOOKS 3 /* at most, on a busy shard */
 
 struct fitness_watch {
     uint32_t looks_without_metadata;
@@ -68,14 +70,16 @@ static enum fitness judge(struct broker_shard *shard)
     watch->looks_without_metadata = broker->lacks_controller || !shard->metadata_is_loaded
                                         ? watch->looks_without_metadata + 1
                                         : 0;
+    /* A peer may measure a delay one sample later, and report it with the next ping. */
+    uint32_t ping_looks = (uint32_t)(peer_links_ping_ns_max(shard->links) / LOOK_NS);
     const bool holds[FITNESS_COUNT] = {
         [FITNESS_STARTING] = !vote_watch_has_caught_up(shard),
         [FITNESS_BROKEN_LINK] = mesh.is_at_fault,
-        [FITNESS_SLOW_NETWORK] =
-            !is_in_leader_rack(shard->config) &&
-            slowness_judge(&watch->network, mesh.nearest_ms, mesh.others_nearest_ms),
-        [FITNESS_SLOW_DISK] =
-            slowness_judge(&watch->disk, disk_probe_flush_ms(broker), mesh.others_flush_ms),
+        [FITNESS_SLOW_NETWORK] = !is_in_leader_rack(shard->config) &&
+                                 slowness_judge(&watch->network, mesh.nearest_ms,
+                                                mesh.others_nearest_ms, 2 * (ping_looks + 1)),
+        [FITNESS_SLOW_DISK] = slowness_judge(&watch->disk, disk_probe_flush_ms(broker),
+                                             mesh.others_flush_ms, DISK_SAMPLE_LOOKS + ping_looks),
         [FITNESS_NO_TOKEN_KEYS] = jwks_keeper_lacks_keys(broker),
         [FITNESS_CERTIFICATE_EXPIRED] = has_expired_certificate(shard),
         [FITNESS_CUT_OFF] = is_cut_off(shard),

@@ -153,9 +153,12 @@ static void end_turn(struct broker_shard *shard)
     if (fitness != drain->fitness) {
         *drain = (struct leader_drain){.fitness = fitness, .fitness_since_ns = now_ns};
     }
+    /* The verdicts on slowness come after a wait of their own. */
+    bool is_settled = fitness == FITNESS_SLOW_DISK || fitness == FITNESS_SLOW_NETWORK ||
+                      has_settled(shard, drain->fitness_since_ns);
     /* Brokers that start together keep what they have won, or the first would lead everything. */
-    bool yields = fitness_is_better(FITNESS_STARTING, fitness) &&
-                  has_settled(shard, drain->fitness_since_ns) && has_fitter_peer(shard) &&
+    bool yields = fitness_is_better(FITNESS_STARTING, fitness) && is_settled &&
+                  has_fitter_peer(shard) &&
                   (fitness != FITNESS_SLOW_DISK || !is_slow_like_others(shard));
     replica_manager_defer_campaigns(shard->replicas, yields);
     drain->own = own;

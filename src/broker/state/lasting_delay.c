@@ -43,11 +43,14 @@ uint32_t lasting_delay_add(struct lasting_delay *delay, uint64_t sample_ns)
 
 /* A broker may be quick only because it leads nothing.  So it has to be twice as quick as the
  * threshold, and twice as long after each relapse. */
-bool slowness_judge(struct slowness *slowness, uint64_t own_ms, uint64_t others_ms)
+bool slowness_judge(struct slowness *slowness, uint64_t own_ms, uint64_t others_ms,
+                    uint32_t onset_looks)
 {
     bool was_slow = slowness->quick_looks < slowness->recovery_looks;
     own_ms *= was_slow ? 2 : 1;
-    if (own_ms >= FITNESS_SLOW_MS && own_ms >= FITNESS_SLOW_TIMES * others_ms) {
+    bool is_slower = own_ms >= FITNESS_SLOW_MS && own_ms >= FITNESS_SLOW_TIMES * others_ms;
+    slowness->slow_looks = is_slower ? slowness->slow_looks + 1 : 0;
+    if (slowness->slow_looks > (was_slow ? 0 : onset_looks)) {
         slowness->quick_looks = 0;
         if (slowness->recovery_looks == 0) {
             slowness->recovery_looks = RECOVERY_LOOKS_MIN;
@@ -55,7 +58,7 @@ bool slowness_judge(struct slowness *slowness, uint64_t own_ms, uint64_t others_
             slowness->recovery_looks *= 2;
         }
     } else if (++slowness->quick_looks == slowness->recovery_looks + RELAPSE_LOOKS) {
-        *slowness = (struct slowness){0};
+        *slowness = (struct slowness){.slow_looks = slowness->slow_looks};
     }
     return slowness->quick_looks < slowness->recovery_looks;
 }

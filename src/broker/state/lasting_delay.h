@@ -25,9 +25,13 @@ uint32_t lasting_delay_add(struct lasting_delay *delay, uint64_t sample_ns);
 struct slowness {
     uint32_t recovery_looks; /* for which the broker must be quick again */
     uint32_t quick_looks;
+    uint32_t slow_looks; /* in a row */
 };
 
-/* Called twice a second.  Returns true while a broker with this delay counts as slow. */
-bool slowness_judge(struct slowness *slowness, uint64_t own_ms, uint64_t others_ms);
+/* Called twice a second.  Returns true while a broker with this delay counts as slow.  The
+ * verdict begins after onset_looks, in which a delay that strikes all brokers shows in others_ms
+ * too. */
+bool slowness_judge(struct slowness *slowness, uint64_t own_ms, uint64_t others_ms,
+                    uint32_t onset_looks);
 
 #endif

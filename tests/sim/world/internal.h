@@ -123,6 +123,7 @@ struct sim_link {
     bool is_cut;
     uint64_t clogged_until_ns;
     uint64_t distance_ns;
+    uint64_t byte_ns; /* the time that a connection needs for one byte */
 };
 
 struct sim_world {

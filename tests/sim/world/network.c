@@ -139,6 +139,8 @@ void end_transmit(struct net_end *end, struct sim_packet *packet)
     if (packet->at_ns <= end->last_arrival_ns) {
         packet->at_ns = end->last_arrival_ns + 1;
     }
+    packet->at_ns +=
+        packet->length > 0 ? packet->length * link_between(end, end_other(end))->byte_ns : 0;
     end->last_arrival_ns = packet->at_ns;
     end->outstanding_bytes += packet->length;
     end->way_bytes += packet->length;
@@ -531,6 +533,12 @@ void sim_network_set_distance(struct sim_world *world, uint32_t one, uint32_t ot
 {
     link_of(world, one, other)->distance_ns = ns;
     link_of(world, other, one)->distance_ns = ns;
+}
+
+void sim_network_set_bandwidth(struct sim_world *world, uint32_t from, uint32_t to,
+                               uint64_t bytes_per_second)
+{
+    link_of(world, from, to)->byte_ns = NS_PER_SECOND / bytes_per_second;
 }
 
 uint32_t sim_network_reset(struct sim_world *world, uint32_t one, uint32_t other)

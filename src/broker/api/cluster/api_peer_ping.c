@@ -11,6 +11,7 @@
 #include "broker/disk/disk_probe.h"
 #include "broker/peer/generation_keeper.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/peer/peer_link.h"
 #include "broker/peer/peer_mesh.h"
 #include "broker/reconcile/vote_watch.h"
 #include "broker/state/broker_process.h"
@@ -57,5 +58,11 @@ void api_peer_ping(struct request *request, struct peer_ping_request *body)
     response.reached = reached;
     response.reached_count =
         (int32_t)peer_mesh_list_reached(request->shard, reached, &response.round_trip_ms);
+    const struct peer_status *reverse =
+        peer_link_status(request->shard->links, request->peer_broker_id);
+    if (reverse != NULL) {
+        response.reverse_trip_ms = reverse->latest_trip_ms;
+        response.reverse_bytes_per_ms = reverse->peak_bytes_per_ms;
+    }
     peer_ping_respond(request, &response);
 }

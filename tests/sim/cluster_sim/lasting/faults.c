@@ -59,6 +59,62 @@ static void move_far(struct fleet *fleet)
     }
 }
 
+static bool has_slow_network(struct fleet *fleet, uint32_t id)
+{
+    return inspect_fitness(sim_host_at(fleet->world, id)) == FITNESS_SLOW_NETWORK;
+}
+
+/* A wrong verdict would last for 20 seconds. */
+static void check_none_is_slow(struct fleet *fleet)
+{
+    for (uint32_t id = 1; id <= fleet->size; id++) {
+        if (has_slow_network(fleet, id)) {
+            sim_world_fail(fleet->world, "fitness: broker %u is slow, although all links are equal",
+                           id);
+        }
+    }
+}
+
+static void move_all_far(struct fleet *fleet)
+{
+    for (uint32_t one = 1; one <= fleet->size; one++) {
+        for (uint32_t other = 1; other < one; other++) {
+            sim_network_set_distance(fleet->world, one, other, 150 * FLEET_MS);
+        }
+    }
+    if (fleet_pass(fleet, 20 * FLEET_SECOND)) {
+        check_none_is_slow(fleet);
+    }
+}
+
+static void limit_sending(struct fleet *fleet, uint32_t from)
+{
+    for (uint32_t to = 1; to <= fleet->size; to++) {
+        if (to != from) {
+            sim_network_set_bandwidth(fleet->world, from, to, 800000);
+        }
+    }
+}
+
+/* Any other leader of the hot partition would fill its links too. */
+static void fill_equal_links(struct fleet *fleet)
+{
+    for (uint32_t id = 1; id <= fleet->size; id++) {
+        limit_sending(fleet, id);
+    }
+    fleet_saturate(fleet, 1);
+    check_none_is_slow(fleet);
+}
+
+static void fill_narrow_links(struct fleet *fleet)
+{
+    limit_sending(fleet, fleet->victim);
+    fleet_saturate(fleet, 3);
+    if (!has_slow_network(fleet, fleet->victim)) {
+        sim_world_fail(fleet->world, "fitness: a broker that lacks bandwidth is fit");
+    }
+}
+
 static void break_link(struct fleet *fleet)
 {
     sim_network_cut(fleet->world, fleet->victim, fleet->witness);
@@ -186,19 +242,23 @@ static void grow_under_load(struct fleet *fleet)
     (void)fleet_await(fleet, has_its_part, 60, "balance: the moves to a new broker do not end");
 }
 
+/* The order lets the seeds of seeds.txt choose the faults with which they have failed. */
 const struct lasting_fault lasting_faults[] = {
-    {"a full disk", fill_disk, "disk_full", 0, 1000, 3, false},
-    {"a slow disk", slow_disk, "disk_slow", 15000, 250, 3, false},
-    {"a disk that hangs", hang_disk, "disk_hangs", 10000, 1000, 3, false},
-    {"slow disks everywhere", slow_all_disks, "disk_slow", 0, 10000, 3, false},
-    {"a far broker", move_far, "link_slow", 25000, 250, 3, false},
-    {"a broken link", break_link, "link_broken", 15000, 1000, 3, false},
-    {"a broker that is cut off", cut_off, "broker_down", 10000, 1000, 3, false},
-    {"a lost rack", lose_rack, "broker_down", 0, 3000, 3, false},
-    {"a dead broker", lose_broker, "broker_down", 20000, 6000, 6, false},
-    {"a rolling restart", restart_in_turn, NULL, 0, 1000, 3, false},
-    {"a return from far behind", return_far_behind, NULL, 0, 3000, 3, false},
-    {"a new broker", grow_under_load, NULL, 0, 1000, 6, true},
+    {"a broker that is cut off", cut_off, "broker_down", 10000, 1000, 3, FLEET_ANY},
+    {"a slow disk", slow_disk, "disk_slow", 15000, 250, 3, FLEET_ANY},
+    {"a disk that hangs", hang_disk, "disk_hangs", 10000, 1000, 3, FLEET_ANY},
+    {"slow disks everywhere", slow_all_disks, "disk_slow", 0, 10000, 3, FLEET_ANY},
+    {"a return from far behind", return_far_behind, NULL, 0, 3000, 3, FLEET_ANY},
+    {"a broken link", break_link, "link_broken", 15000, 1000, 3, FLEET_ANY},
+    {"a full disk", fill_disk, "disk_full", 0, 1000, 3, FLEET_ANY},
+    {"a lost rack", lose_rack, "broker_down", 0, 3000, 3, FLEET_ANY},
+    {"a dead broker", lose_broker, "broker_down", 20000, 6000, 6, FLEET_ANY},
+    {"a rolling restart", restart_in_turn, NULL, 0, 1000, 3, FLEET_ANY},
+    {"a far broker", move_far, "link_slow", 25000, 250, 3, FLEET_ANY},
+    {"a new broker", grow_under_load, NULL, 0, 1000, 6, FLEET_WITHOUT_VICTIM},
+    {"far brokers everywhere", move_all_far, "link_slow", 0, 1000, 3, FLEET_ANY},
+    {"a hot partition", fill_equal_links, NULL, 0, 1500, 3, FLEET_SMALLEST},
+    {"little bandwidth", fill_narrow_links, NULL, 20000, 250, 3, FLEET_SMALLEST},
 };
 
 const size_t lasting_fault_count = sizeof lasting_faults / sizeof lasting_faults[0];

@@ -102,6 +102,25 @@ void fleet_load(struct fleet *fleet, uint32_t kilobytes_a_second)
     fleet->bulk = sim_producer_new(fleet->clients[BULK_CLIENT], &options);
 }
 
+void fleet_saturate(struct fleet *fleet, uint32_t partitions)
+{
+    uint64_t end_ns = sim_world_now_ns(fleet->world) + 20 * FLEET_SECOND;
+    const struct producer_options options = {.is_idempotent = true,
+                                             .acks = -1,
+                                             .mean_ms = 1000,
+                                             .records_max = 1,
+                                             .record_bytes_max = 160000,
+                                             .window = 5,
+                                             .timeout_ms = 5000};
+    fleet->bulk = sim_producer_new(fleet->clients[BULK_CLIENT], &options);
+    while (fleet_pass(fleet, STEP_NS) && sim_world_now_ns(fleet->world) < end_ns) {
+        bool is_due = sim_producer_is_ready(fleet->bulk) && sim_producer_is_done(fleet->bulk);
+        for (uint32_t i = 0; is_due && i < options.window * partitions; i++) {
+            sim_producer_send_one(fleet->bulk, 0, i % partitions);
+        }
+    }
+}
+
 /* ---- Setting up ---- */
 
 static void configure(struct fleet *fleet, uint32_t id, uint32_t shards)
@@ -114,7 +133,7 @@ static void configure(struct fleet *fleet, uint32_t id, uint32_t shards)
     config->auto_balance_interval_ms = 5000;
     config->dead_broker_ms = 20000;
     config->leader_balance_delay_ms = 2000;
-    config->catch_up_bytes_per_second = fleet->fault->starts_without_victim ? 30000 : 0;
+    config->catch_up_bytes_per_second = fleet->fault->shape == FLEET_WITHOUT_VICTIM ? 30000 : 0;
     config->disk_reserve_bytes = 256 << 20;
     memory_budget_apply(config, 2 * MEMORY_BUDGET_BYTES_MIN, UINT64_MAX);
 }
@@ -178,16 +197,18 @@ static void draw(struct fleet *fleet, uint64_t seed)
         fleet->victim = 1 + (uint32_t)prng_below(&fleet->prng, fleet->size);
         fleet->witness = 1 + (uint32_t)prng_below(&fleet->prng, fleet->size);
     } while (fleet->size < fleet->fault->size_min ||
-             (fleet->fault->starts_without_victim && fleet->victim <= 3) ||
+             (fleet->fault->shape == FLEET_SMALLEST && fleet->size > 3) ||
+             (fleet->fault->shape == FLEET_WITHOUT_VICTIM && fleet->victim <= 3) ||
              fleet_rack(fleet, fleet->victim) == fleet_rack(fleet, fleet->witness));
 }
 
 static bool set_up(struct fleet *fleet)
 {
-    uint32_t shards = 1 + (uint32_t)prng_below(&fleet->prng, 3);
+    uint32_t shards =
+        fleet->fault->shape == FLEET_SMALLEST ? 1 : 1 + (uint32_t)prng_below(&fleet->prng, 3);
     for (uint32_t id = 1; id <= fleet->size; id++) {
         configure(fleet, id, shards);
-        if (id != fleet->victim || !fleet->fault->starts_without_victim) {
+        if (id != fleet->victim || fleet->fault->shape != FLEET_WITHOUT_VICTIM) {
             fleet_start(fleet, id);
         }
     }

@@ -38,6 +38,12 @@ struct fleet {
     bool is_creating;
 };
 
+enum fleet_shape {
+    FLEET_ANY,
+    FLEET_WITHOUT_VICTIM, /* which has not started yet */
+    FLEET_SMALLEST, /* three brokers of one shard, so pings share their connections with all data */
+};
+
 struct lasting_fault {
     const char *name;
     void (*strike)(struct fleet *fleet);
@@ -45,7 +51,7 @@ struct lasting_fault {
     uint32_t grace_ms;
     uint32_t write_ms_max;
     uint32_t size_min;
-    bool starts_without_victim;
+    enum fleet_shape shape;
 };
 
 extern const struct lasting_fault lasting_faults[];
@@ -62,6 +68,9 @@ bool fleet_pass(struct fleet *fleet, uint64_t ns);
 /* Does the same until the condition holds, and reports this finding at the limit. */
 bool fleet_await(struct fleet *fleet, bool (*holds)(struct fleet *fleet), uint32_t seconds_max,
                  const char *finding);
+/* Writes rounds of about 400 kB to each of the first partitions for 20 seconds, each after the one
+ * before is acknowledged. */
+void fleet_saturate(struct fleet *fleet, uint32_t partitions);
 /* Starts a producer of about this rate. */
 void fleet_load(struct fleet *fleet, uint32_t kilobytes_a_second);
 

@@ -129,6 +129,11 @@ struct inspected_metadata inspect_metadata(struct sim_host *host, uint32_t subje
     return found;
 }
 
+enum fitness inspect_fitness(struct sim_host *host)
+{
+    return sim_host_broker(host)->fitness;
+}
+
 bool inspect_is_ready(struct sim_host *host)
 {
     return sim_host_broker(host) != NULL && vote_watch_has_caught_up(first_shard(host)) &&

@@ -5,6 +5,7 @@
 #ifndef TESTS_SIM_CLUSTER_SIM_LASTING_INSPECTION_H
 #define TESTS_SIM_CLUSTER_SIM_LASTING_INSPECTION_H
 
+#include "broker/state/fitness.h"
 #include "world/world.h"
 
 #define INSPECTION_TEXT_BYTES 16384
@@ -21,6 +22,7 @@ struct inspected_metadata {
 };
 
 struct inspected_metadata inspect_metadata(struct sim_host *host, uint32_t subject);
+enum fitness inspect_fitness(struct sim_host *host);
 /* Returns true when the broker runs and says that it has caught up. */
 bool inspect_is_ready(struct sim_host *host);
 /* Returns the end of the host's replica; INT64_MAX: the metadata gives it none. */
