@@ -203,6 +203,7 @@ def test_a_moved_consumer_keeps_its_rewind_while_its_group_rests_in_the_source(p
     assert "delete its offsets in the source" in pair.refusal("promote replay")
     pair.source.tool("topic", "trim", "replay", "--before", 3)
     pair.refusal("promote replay")
+    pair.refusal("run --exit replay")
     pair.source.tool("group", "delete", "replay")
     said(pair, "promote replay")
     assert pair.ours.group_offset("replay", "replay") == 3

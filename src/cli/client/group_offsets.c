@@ -216,7 +216,9 @@ static int16_t request_commit(struct admin_client *admin, struct admin_broker *c
         offset_commit_request_offset_commit_request_partition_init(&rows[i]);
         rows[i].partition_index = item->partition;
         rows[i].committed_offset = item->offset;
-        rows[i].committed_leader_epoch = item->has_mirror_mark ? WIRE_MIRRORED_COMMIT_EPOCH : -1;
+        rows[i].committed_leader_epoch = item->has_mirror_mark     ? WIRE_MIRRORED_COMMIT_EPOCH
+                                         : item->new_epoch != NULL ? *item->new_epoch
+                                                                   : -1;
         rows[i].committed_metadata = item->metadata;
     }
     if (!ADMIN_CALL(admin, coordinator, offset_commit, &request, &response)) {

@@ -17,7 +17,8 @@ struct group_offset {
     int64_t offset;
     struct wire_string metadata;   /* of a consumer group */
     struct wire_bytes share_state; /* of a share group in a back-up */
-    bool has_epoch;                /* in a fetched commit; the tool commits no leader epoch */
+    bool has_epoch;                /* in a fetched commit */
+    const int32_t *new_epoch;      /* the leader epoch to commit; NULL: none */
     bool has_mirror_mark;          /* see wire/mirrored_commit.h */
     int16_t error;
 };

@@ -267,8 +267,11 @@ static bool write_group(struct mirror *mirror, struct pairs *pairs)
         if (is_change(mirror, pairs, pair)) {
             changes.items[changes.count++] = pair->theirs;
         } else if (is_rewound(mirror, pairs, pair) && pair->ours->offset < start) {
-            changes.items[changes.count] = *pair->ours; /* a consumer would drop it */
-            changes.items[changes.count++].offset = start;
+            /* A consumer would drop the offset.  The epoch shows the next mirror whose it is. */
+            struct group_offset *raised = &changes.items[changes.count++];
+            *raised = *pair->ours;
+            raised->offset = start;
+            raised->new_epoch = &pair->partition->to->leader_epoch;
             pair->history->last_commit = IN_TARGET;
         }
     }
