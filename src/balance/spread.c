@@ -240,7 +240,9 @@ static int64_t swap_score(const struct spread *spread, const struct step *there,
     int64_t weight = layout_weight(there->partition, spread->layer) -
                      layout_weight(back->partition, spread->layer);
     int64_t gain = weight_gain(spread, there, weight);
-    if ((goal != BALANCE_TOPIC && gain <= 0) || !is_allowed(spread, there) ||
+    /* Or a hot partition would follow every change in the traffic of the small ones. */
+    int64_t gain_min = goal == BALANCE_LOAD && weight > 0 ? weight / 3 : 0;
+    if ((goal != BALANCE_TOPIC && gain <= gain_min) || !is_allowed(spread, there) ||
         !is_allowed(spread, back)) {
         return 0;
     }

@@ -276,6 +276,25 @@ static void test_leaders_in_step_with_shards_are_spread(void **state)
     }
 }
 
+static void test_a_hot_partition_stays_while_small_loads_vary(void **state)
+{
+    (void)state;
+    struct balance_input input = cluster_of(1, (struct cluster_shape){3, 3, 0, 1, 9, 1, 3});
+    uint32_t leader = 0;
+    struct prng prng;
+    prng_init(&prng, 1);
+    for (uint32_t round = 0; round < 50; round++) {
+        for (uint32_t i = 0; i < input.partition_count; i++) {
+            input.partitions[i].topic = 0;
+            input.partitions[i].load = i == 0 ? 10000000 : (int64_t)prng_below(&prng, 100000);
+        }
+        (void)settle(&input);
+        leader = round == 0 ? input.partitions[0].replicas.brokers[0] : leader;
+        assert_int_equal(input.partitions[0].replicas.brokers[0], leader);
+    }
+    random_cluster_free(&input);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -287,6 +306,7 @@ int main(void)
         cmocka_unit_test(test_a_leaving_broker_is_emptied_into_its_rack_where_there_is_room),
         cmocka_unit_test(test_a_leaving_broker_waits_for_a_restart_in_its_rack),
         cmocka_unit_test(test_leaders_in_step_with_shards_are_spread),
+        cmocka_unit_test(test_a_hot_partition_stays_while_small_loads_vary),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
