@@ -257,8 +257,20 @@ static void check_archive(struct findings *findings, const struct view_broker *b
     }
 }
 
+/* A connection that lacks bandwidth is much slower than all that the other end has made. */
+static bool has_slow_link(const struct cluster_view *view,
+                          const struct survey_broker_response *report)
+{
+    const struct view_broker *other = view_broker(view, report->slowest_link_to);
+    return report->slowest_link_ms >= SLOW_LINK_MS ||
+           (report->slowest_link_ms >= FITNESS_SLOW_MS && other != NULL &&
+            other->report_state == REPORT_GIVEN &&
+            report->slowest_link_ms / FITNESS_SLOW_TIMES >= other->report.slowest_link_ms);
+}
+
 /* Names all that holds up writes at a broker that runs. */
-static void check_delays(struct findings *findings, const struct view_broker *broker)
+static void check_delays(struct findings *findings, const struct cluster_view *view,
+                         const struct view_broker *broker)
 {
     const struct survey_broker_response *report = &broker->report;
     if (broker->fitness == FITNESS_SLOW_DISK || report->flush_ms >= SLOW_FLUSH_MS) {
@@ -266,7 +278,7 @@ static void check_delays(struct findings *findings, const struct view_broker *br
                     "The disk of broker %u has lately been slow; a flush takes %u ms.", broker->id,
                     report->flush_ms);
     }
-    if (report->slowest_link_ms >= SLOW_LINK_MS) {
+    if (has_slow_link(view, report)) {
         add_problem(findings, LINK_SLOW, "A round trip from broker %u to broker %u takes %u ms.",
                     broker->id, report->slowest_link_to, report->slowest_link_ms);
     } else if (broker->fitness == FITNESS_SLOW_NETWORK) {
@@ -297,8 +309,8 @@ static void check_delays(struct findings *findings, const struct view_broker *br
     }
 }
 
-static void check_broker(struct findings *findings, const struct view_broker *broker,
-                         bool has_controller)
+static void check_broker(struct findings *findings, const struct cluster_view *view,
+                         const struct view_broker *broker, bool has_controller)
 {
     enum fitness fitness = broker->fitness;
     if (fitness == FITNESS_DISK_HANGS || fitness == FITNESS_DRAINED ||
@@ -321,7 +333,7 @@ static void check_broker(struct findings *findings, const struct view_broker *br
     if (broker->report_state == REPORT_GIVEN) {
         check_report(findings, broker);
         check_archive(findings, broker);
-        check_delays(findings, broker);
+        check_delays(findings, view, broker);
     } else if (broker->report_state == REPORT_SILENT) {
         add_problem(findings, BROKER_SILENT, "Broker %u has not told its state in time.",
                     broker->id);
@@ -388,7 +400,7 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
                     view->own_id);
     }
     for (size_t i = 0; i < view->broker_count; i++) {
-        check_broker(&findings, &view->brokers[i], view->controller != 0);
+        check_broker(&findings, view, &view->brokers[i], view->controller != 0);
     }
     check_partitions(&findings, filtered, LEADERLESS, view->leaderless, "no leader");
     check_partitions(&findings, filtered, UNDER_REPLICATED, view->under_replicated,

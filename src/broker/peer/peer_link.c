@@ -172,6 +172,7 @@ static void link_ready(struct peer_dial *dial)
     link->status.attached_ns = io_now_ns(shard->loop);
     note_response(link); /* the hello */
     link->ping_sent_ns = 0;
+    link->status.latest_trip_ms = UINT32_MAX;
     link->delivered_bytes = 0;
     link->delivered_ns = link->status.attached_ns;
     link->status.disk_answers = true;
@@ -241,16 +242,21 @@ static void note_time(struct peer_link *link, const struct peer_ping_response *r
 }
 
 /* A ping waits behind this broker's own appends, and that load would follow the leaderships to any
- * other broker.  So the end that sends more is judged by the quicker of the two connections. */
+ * other broker.  So the end that sends more is judged by the quicker of the two connections, plus
+ * the lateness of its own ping. */
 static void note_round_trip(struct peer_link *link, const struct peer_ping_response *response)
 {
     struct peer_status *status = &link->status;
     uint64_t now_ns = io_clock_ns(link->links->shard->loop);
     uint64_t trip_ns = now_ns - link->ping_due_ns;
-    uint64_t reverse_ns = response->reverse_trip_ms * MS_NS;
+    uint64_t reverse_ns =
+        link->ping_sent_ns - link->ping_due_ns + response->reverse_trip_ms * MS_NS;
     uint64_t bytes =
         link->way.end > link->delivered_bytes ? link->way.end - link->delivered_bytes : 0;
     uint32_t bytes_per_ms = (uint32_t)(bytes / ((now_ns - link->delivered_ns) / MS_NS + 1));
+    status->bytes_per_ms = bytes_per_ms;
+    status->reverse_bytes_per_ms = response->reverse_bytes_per_ms;
+    status->hot_trip_ms = response->hot_trip_ms;
     status->latest_trip_ms = (uint32_t)(trip_ns / MS_NS);
     status->peak_bytes_per_ms = (uint32_t)(status->peak_bytes_per_ms * PEAK_KEPT_PERCENT / 100);
     if (status->latest_trip_ms < FITNESS_SLOW_MS && bytes_per_ms > status->peak_bytes_per_ms) {
@@ -259,7 +265,7 @@ static void note_round_trip(struct peer_link *link, const struct peer_ping_respo
     link->delivered_bytes += bytes;
     link->delivered_ns = now_ns;
 
-    bool sends_more = ping_version(link) >= 4 && bytes_per_ms > response->reverse_bytes_per_ms;
+    bool sends_more = ping_version(link) >= 4 && bytes_per_ms > response->reverse_peak_bytes_per_ms;
     status->round_trip_ms = lasting_delay_add(&link->round_trip, trip_ns);
     status->comparable_trip_ms = lasting_delay_add(
         &link->comparable_trip, sends_more && reverse_ns < trip_ns ? reverse_ns : trip_ns);

@@ -10,6 +10,7 @@
 
 /* A broker that starts connects to some peers before others. */
 #define BROKEN_NS 2000000000ULL
+#define HOT_BYTES_PER_MS_MIN 100
 
 static bool answers(const struct broker_shard *shard, const struct peer_status *status)
 {
@@ -87,6 +88,24 @@ static void compare_delays(const struct broker_shard *shard, struct peer_mesh *m
     mesh->others_nearest_ms = nearest[1];
 }
 
+static void compare_loads(const struct broker_shard *shard, struct peer_mesh *mesh)
+{
+    uint64_t sent = 0;
+    uint64_t received = 0;
+    size_t position = 0;
+    const struct peer_status *status = NULL;
+    while ((status = peer_links_next(shard->links, &position)) != NULL) {
+        if (answers(shard, status)) {
+            sent += status->bytes_per_ms;
+            received += status->reverse_bytes_per_ms;
+            if (status->hot_trip_ms > mesh->others_hot_trip_ms) {
+                mesh->others_hot_trip_ms = status->hot_trip_ms;
+            }
+        }
+    }
+    mesh->is_hot = sent >= HOT_BYTES_PER_MS_MIN && sent > 2 * received;
+}
+
 struct peer_mesh peer_mesh_judge(struct broker_shard *shard)
 {
     struct peer_mesh mesh = {0};
@@ -116,5 +135,6 @@ struct peer_mesh peer_mesh_judge(struct broker_shard *shard)
     }
     mesh.is_at_fault = broken_here >= fewest_there;
     compare_delays(shard, &mesh);
+    compare_loads(shard, &mesh);
     return mesh;
 }

@@ -21,6 +21,8 @@ struct peer_mesh {
      * UINT32_MAX: there are no two. */
     uint32_t others_flush_ms;
     uint32_t others_nearest_ms;
+    bool is_hot;                 /* this broker sends far more than it receives */
+    uint32_t others_hot_trip_ms; /* the highest */
 };
 
 /* Also updates is_reached_by_others of all links. */

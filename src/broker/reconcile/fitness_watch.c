@@ -23,6 +23,8 @@
 #define LOOK_NS 500000000ULL
 #define CUT_OFF_MS_MIN 5000
 #define CUT_OFF_ELECTION_TIMEOUTS 5 /* longer than an election with one split vote takes */
+#define HOT_LOOKS 20 /* a delay counts for some seconds after the load that has caused it */
+#define HOT_TRIP_LOOKS 1200
 #define FULL_MEMORY_LOOKS 20
 #define DISK_SAMPLE_LOOKS 3 /* at most, on a busy shard */
 
@@ -30,6 +32,8 @@ struct fitness_watch {
     uint32_t looks_without_metadata;
     struct slowness disk;
     struct slowness network;
+    uint32_t hot_looks; /* left, as the next */
+    uint32_t hot_trip_looks;
     uint32_t full_looks[MEMORY_USE_COUNT];
     enum fitness logged;
     bool has_logged_producers;
@@ -61,6 +65,24 @@ static bool is_cut_off(const struct broker_shard *shard)
     return ms >= CUT_OFF_MS_MIN && ms / CUT_OFF_ELECTION_TIMEOUTS >= shard->config->election_ms;
 }
 
+/* Returns the round trip with which this broker compares its own.  Where all connections share a
+ * queue, only a transfer shows that the delay follows the load.  So hot brokers remember their
+ * delays, and compare themselves with each other. */
+static uint32_t follow_load(struct broker_shard *shard, const struct peer_mesh *mesh)
+{
+    struct fitness_watch *watch = shard->fitness_watch;
+    struct broker *broker = shard->broker;
+    watch->hot_looks = mesh->is_hot ? HOT_LOOKS : watch->hot_looks - (watch->hot_looks > 0);
+    if (watch->hot_looks > 0 && mesh->nearest_ms > broker->hot_trip_ms) {
+        broker->hot_trip_ms = mesh->nearest_ms;
+        watch->hot_trip_looks = HOT_TRIP_LOOKS;
+    } else if (watch->hot_trip_looks > 0 && --watch->hot_trip_looks == 0) {
+        broker->hot_trip_ms = 0;
+    }
+    uint32_t hot_ms = watch->hot_looks > 0 ? mesh->others_hot_trip_ms : 0;
+    return hot_ms > mesh->others_nearest_ms ? hot_ms : mesh->others_nearest_ms;
+}
+
 static enum fitness judge(struct broker_shard *shard)
 {
     struct fitness_watch *watch = shard->fitness_watch;
@@ -72,12 +94,13 @@ static enum fitness judge(struct broker_shard *shard)
                                         : 0;
     /* A peer may measure a delay one sample later, and report it with the next ping. */
     uint32_t ping_looks = (uint32_t)(peer_links_ping_ns_max(shard->links) / LOOK_NS);
+    uint32_t others_trip_ms = follow_load(shard, &mesh);
     const bool holds[FITNESS_COUNT] = {
         [FITNESS_STARTING] = !vote_watch_has_caught_up(shard),
         [FITNESS_BROKEN_LINK] = mesh.is_at_fault,
-        [FITNESS_SLOW_NETWORK] = !is_in_leader_rack(shard->config) &&
-                                 slowness_judge(&watch->network, mesh.nearest_ms,
-                                                mesh.others_nearest_ms, 2 * (ping_looks + 1)),
+        [FITNESS_SLOW_NETWORK] =
+            !is_in_leader_rack(shard->config) &&
+            slowness_judge(&watch->network, mesh.nearest_ms, others_trip_ms, 2 * (ping_looks + 1)),
         [FITNESS_SLOW_DISK] = slowness_judge(&watch->disk, disk_probe_flush_ms(broker),
                                              mesh.others_flush_ms, DISK_SAMPLE_LOOKS + ping_looks),
         [FITNESS_NO_TOKEN_KEYS] = jwks_keeper_lacks_keys(broker),

@@ -70,6 +70,7 @@ struct broker {
     _Atomic uint64_t generation;   /* of the data directory, durable; shard 0 writes this */
     _Atomic bool lacks_controller; /* shard 0 writes this */
     _Atomic uint8_t fitness;       /* enum fitness; shard 0 writes this */
+    _Atomic uint32_t hot_trip_ms;  /* HotTripMs of PeerPing */
     _Atomic uint32_t shards_with_hung_disk; /* disk_probe.h */
 
     /* The admin port's worker for faults owns these, and gives each shard the first two: */

@@ -124,6 +124,8 @@ struct sim_link {
     uint64_t clogged_until_ns;
     uint64_t distance_ns;
     uint64_t byte_ns; /* the time that a connection needs for one byte */
+    bool has_one_queue;
+    uint64_t busy_until_ns;
 };
 
 struct sim_world {

@@ -126,6 +126,15 @@ static void way_schedule(struct net_end *end)
     }
 }
 
+static void pass_bandwidth(struct sim_link *link, struct sim_packet *packet)
+{
+    if (link->has_one_queue && packet->at_ns < link->busy_until_ns) {
+        packet->at_ns = link->busy_until_ns;
+    }
+    packet->at_ns += packet->length * link->byte_ns;
+    link->busy_until_ns = packet->at_ns;
+}
+
 void end_transmit(struct net_end *end, struct sim_packet *packet)
 {
     struct sim_world *world = the_world;
@@ -139,8 +148,9 @@ void end_transmit(struct net_end *end, struct sim_packet *packet)
     if (packet->at_ns <= end->last_arrival_ns) {
         packet->at_ns = end->last_arrival_ns + 1;
     }
-    packet->at_ns +=
-        packet->length > 0 ? packet->length * link_between(end, end_other(end))->byte_ns : 0;
+    if (packet->length > 0) {
+        pass_bandwidth(link_between(end, end_other(end)), packet);
+    }
     end->last_arrival_ns = packet->at_ns;
     end->outstanding_bytes += packet->length;
     end->way_bytes += packet->length;
@@ -536,8 +546,9 @@ void sim_network_set_distance(struct sim_world *world, uint32_t one, uint32_t ot
 }
 
 void sim_network_set_bandwidth(struct sim_world *world, uint32_t from, uint32_t to,
-                               uint64_t bytes_per_second)
+                               uint64_t bytes_per_second, bool has_one_queue)
 {
+    link_of(world, from, to)->has_one_queue = has_one_queue;
     link_of(world, from, to)->byte_ns = NS_PER_SECOND / bytes_per_second;
 }
 

@@ -241,9 +241,9 @@ bool sim_network_is_cut(const struct sim_world *world, uint32_t from, uint32_t t
 void sim_network_clog(struct sim_world *world, uint32_t from, uint32_t to, uint64_t until_ns);
 /* Makes every packet between two hosts take so much longer, in both directions. */
 void sim_network_set_distance(struct sim_world *world, uint32_t one, uint32_t other, uint64_t ns);
-/* Limits each connection of one direction. */
+/* Limits each connection of one direction, or with one queue all together. */
 void sim_network_set_bandwidth(struct sim_world *world, uint32_t from, uint32_t to,
-                               uint64_t bytes_per_second);
+                               uint64_t bytes_per_second, bool has_one_queue);
 /* Resets every connection between two hosts and returns their number. */
 uint32_t sim_network_reset(struct sim_world *world, uint32_t one, uint32_t other);
 /* Changes the mangler's and delay's settings from now on. */

@@ -60,9 +60,12 @@ void api_peer_ping(struct request *request, struct peer_ping_request *body)
         (int32_t)peer_mesh_list_reached(request->shard, reached, &response.round_trip_ms);
     const struct peer_status *reverse =
         peer_link_status(request->shard->links, request->peer_broker_id);
-    if (reverse != NULL) {
+    response.reverse_trip_ms = UINT32_MAX;
+    if (reverse != NULL && reverse->is_attached) {
         response.reverse_trip_ms = reverse->latest_trip_ms;
-        response.reverse_bytes_per_ms = reverse->peak_bytes_per_ms;
+        response.reverse_bytes_per_ms = reverse->bytes_per_ms;
+        response.reverse_peak_bytes_per_ms = reverse->peak_bytes_per_ms;
     }
+    response.hot_trip_ms = request->shard->broker->hot_trip_ms;
     peer_ping_respond(request, &response);
 }

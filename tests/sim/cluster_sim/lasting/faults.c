@@ -87,28 +87,37 @@ static void move_all_far(struct fleet *fleet)
     }
 }
 
-static void limit_sending(struct fleet *fleet, uint32_t from)
+static void limit_sending(struct fleet *fleet, uint32_t from, bool has_one_queue)
 {
     for (uint32_t to = 1; to <= fleet->size; to++) {
         if (to != from) {
-            sim_network_set_bandwidth(fleet->world, from, to, 800000);
+            sim_network_set_bandwidth(fleet->world, from, to, 800000, has_one_queue);
         }
     }
 }
 
-/* Any other leader of the hot partition would fill its links too. */
+/* Any other leader of the hot partition would fill its links too.  With one queue, the brokers
+ * learn that only by a transfer, and one back to the preferred leader. */
 static void fill_equal_links(struct fleet *fleet)
 {
+    bool has_one_queue = prng_below(&fleet->prng, 2) == 0;
     for (uint32_t id = 1; id <= fleet->size; id++) {
-        limit_sending(fleet, id);
+        limit_sending(fleet, id, has_one_queue);
     }
-    fleet_saturate(fleet, 1);
-    check_none_is_slow(fleet);
+    for (uint32_t round = 0; round < (has_one_queue ? 4 : 2); round++) {
+        fleet_saturate(fleet, 1);
+        if (!has_one_queue || round == 3) {
+            check_none_is_slow(fleet);
+        }
+    }
+    if (!has_one_queue) {
+        fleet_check_health(fleet, "link_slow");
+    }
 }
 
 static void fill_narrow_links(struct fleet *fleet)
 {
-    limit_sending(fleet, fleet->victim);
+    limit_sending(fleet, fleet->victim, prng_below(&fleet->prng, 2) == 0);
     fleet_saturate(fleet, 3);
     if (!has_slow_network(fleet, fleet->victim)) {
         sim_world_fail(fleet->world, "fitness: a broker that lacks bandwidth is fit");

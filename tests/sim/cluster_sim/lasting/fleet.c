@@ -112,7 +112,9 @@ void fleet_saturate(struct fleet *fleet, uint32_t partitions)
                                              .record_bytes_max = 160000,
                                              .window = 5,
                                              .timeout_ms = 5000};
-    fleet->bulk = sim_producer_new(fleet->clients[BULK_CLIENT], &options);
+    if (fleet->bulk == NULL) {
+        fleet->bulk = sim_producer_new(fleet->clients[BULK_CLIENT], &options);
+    }
     while (fleet_pass(fleet, STEP_NS) && sim_world_now_ns(fleet->world) < end_ns) {
         bool is_due = sim_producer_is_ready(fleet->bulk) && sim_producer_is_done(fleet->bulk);
         for (uint32_t i = 0; is_due && i < options.window * partitions; i++) {
@@ -234,7 +236,7 @@ static bool set_up(struct fleet *fleet)
 
 /* ---- Rules ---- */
 
-static void check_health(struct fleet *fleet, const char *problem)
+void fleet_check_health(struct fleet *fleet, const char *problem)
 {
     char text[INSPECTION_TEXT_BYTES];
     inspect_health(fleet->world, fleet->witness, text);
@@ -312,7 +314,7 @@ static void check_safety(struct fleet *fleet)
 
 static void endure(struct fleet *fleet)
 {
-    check_health(fleet, NULL);
+    fleet_check_health(fleet, NULL);
     uint64_t struck_ns = sim_world_now_ns(fleet->world);
     sim_world_trace(fleet->world, "lasting fault: %s", fleet->fault->name);
     fleet->fault->strike(fleet);
@@ -320,7 +322,7 @@ static void endure(struct fleet *fleet)
         sim_producer_quiet(fleet->bulk);
     }
     if (fleet_pass(fleet, 30 * FLEET_SECOND)) {
-        check_health(fleet, fleet->fault->problem);
+        fleet_check_health(fleet, fleet->fault->problem);
     }
     if (fleet_pass(fleet, 15 * FLEET_SECOND)) {
         check_liveness(fleet, struck_ns);

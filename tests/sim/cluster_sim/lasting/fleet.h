@@ -68,6 +68,8 @@ bool fleet_pass(struct fleet *fleet, uint64_t ns);
 /* Does the same until the condition holds, and reports this finding at the limit. */
 bool fleet_await(struct fleet *fleet, bool (*holds)(struct fleet *fleet), uint32_t seconds_max,
                  const char *finding);
+/* Demands that health names this problem now, or with NULL none. */
+void fleet_check_health(struct fleet *fleet, const char *problem);
 /* Writes rounds of about 400 kB to each of the first partitions for 20 seconds, each after the one
  * before is acknowledged. */
 void fleet_saturate(struct fleet *fleet, uint32_t partitions);
