@@ -40,8 +40,9 @@ struct spread {
     bool is_frugal; /* the first round: no broker gives away what it would have to get back */
     int64_t mean_weight;
     int64_t tolerance;
-    int64_t topic_total;   /* replicas or leaders of the open topic */
-    struct tally lowest;   /* of each number, among the usable brokers */
+    int64_t topic_total; /* replicas or leaders of the open topic */
+    struct tally lowest; /* of each number, among the usable brokers */
+    int64_t highest_weight;
     int64_t *swap_tries;   /* left, by broker */
     int64_t *due_permille; /* by broker, as the next; see deal() */
     int64_t *unseen;
@@ -59,25 +60,28 @@ static const struct tally *tally_of(const struct spread *spread, uint32_t broker
     return &spread->layout->brokers[broker].tallies[spread->layer];
 }
 
-static void find_lowest(struct spread *spread)
+static void find_extremes(struct spread *spread)
 {
     struct tally lowest = {.count = INT32_MAX, .topic_count = INT32_MAX, .weight = INT64_MAX};
+    int64_t highest = 0;
     for (uint32_t i = 0; i < spread->layout->broker_count; i++) {
         const struct tally *tally = tally_of(spread, i);
         if (spread->layout->brokers[i].is_usable) {
             lowest.count = tally->count < lowest.count ? tally->count : lowest.count;
             lowest.weight = tally->weight < lowest.weight ? tally->weight : lowest.weight;
+            highest = tally->weight > highest ? tally->weight : highest;
             lowest.topic_count =
                 tally->topic_count < lowest.topic_count ? tally->topic_count : lowest.topic_count;
         }
     }
     spread->lowest = lowest;
+    spread->highest_weight = highest;
 }
 
 static void take_step(struct spread *spread, const struct step *step, enum balance_goal goal)
 {
     layout_move(spread->layout, spread->layer, step->partition, step->from, step->to, goal);
-    find_lowest(spread);
+    find_extremes(spread);
 }
 
 /* ---- Judging a step ---- */
@@ -160,7 +164,10 @@ static bool evens_count(const struct spread *spread, const struct step *step)
         gain += from->shard_counts[layout_shard(&brokers[step->from], step->partition)] -
                 to->shard_counts[layout_shard(&brokers[step->to], step->partition)] - 1;
     }
-    return gain > 0 && (weight == 0 || weight <= from->weight - to->weight);
+    /* Differences far within the tolerance are noise, and would release such steps one by one. */
+    bool stays_even =
+        spread->highest_weight - spread->lowest.weight + 2 * weight <= spread->tolerance / 2;
+    return gain > 0 && (weight == 0 || stays_even || weight <= from->weight - to->weight);
 }
 
 /* ---- Single moves ---- */
@@ -341,7 +348,7 @@ static void open_topic(struct spread *spread, bool deals)
     }
     spread->lowest.topic_count = 0;
     if (spread->topic_total >= layout->usable_count) {
-        find_lowest(spread);
+        find_extremes(spread);
     }
     for (uint32_t i = 0; deals && layout->topic_size > 1 && i < layout->broker_count; i++) {
         spread->unseen[i] = tally_of(spread, i)->topic_count;
@@ -391,7 +398,7 @@ void balance_spread(struct layout *layout, enum layer layer)
     if (spread.tolerance < rules[layer].tolerance_min) {
         spread.tolerance = rules[layer].tolerance_min;
     }
-    find_lowest(&spread);
+    find_extremes(&spread);
     pass(&spread, deal);
     for (uint32_t round = 0; round < ROUNDS_MAX; round++) {
         uint64_t moves_before = layout->move_count;
