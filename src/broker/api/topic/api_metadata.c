@@ -304,7 +304,8 @@ static uint64_t leader_wait_ms(const struct metadata_work *work)
             return FIRST_LEADER_WAIT_MS;
         }
     }
-    return LEADER_WAIT_MS;
+    /* An isolated broker hears of no election, so its client should ask another one soon. */
+    return broker_is_isolated(work->request->shard) ? 0 : LEADER_WAIT_MS;
 }
 
 static void waited_for_leaders(struct delayed_operation *condition, bool in_time)
