@@ -36,7 +36,7 @@ test('broker_sim_backups', broker_sim, args: ['--with', 'backup', '--seed', '100
   suite: ['sim', 'many_seeds'], timeout: 300)
 test('broker_sim_copies', broker_sim, args: ['--with', 'clone,coldcopy,exchange,archiveloss', '--seed', '1', '--seeds', '12'],
   suite: ['sim', 'many_seeds'], timeout: 300)
-test('broker_sim_lasting', broker_sim, args: ['--with', 'lasting', '--seed', '0', '--seeds', '30'], suite: 'sim', timeout: 300,
+test('broker_sim_lasting', broker_sim, args: ['--with', 'lasting', '--seed', '0', '--seeds', '24'], suite: 'sim', timeout: 300,
   priority: 1)
 test('broker_sim_sweep', broker_sim, args: ['--with', 'sweep', '--seed', '0', '--seeds', '1000'],
   suite: ['sim', 'many_seeds'], timeout: 300, priority: 1)

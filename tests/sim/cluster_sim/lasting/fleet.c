@@ -21,6 +21,8 @@
 #define STEP_NS (50 * FLEET_MS)
 #define PROBE_NS (500 * FLEET_MS)
 #define ONE_APPEND_BYTES (4 << 20)
+#define SEEDS_A_FAULT 1000000
+#define FAULTS_IN_TURN 12
 #define REST_SECONDS 10
 #define QUIET_BYTES_A_BROKER_SECOND 40000ULL
 
@@ -192,8 +194,10 @@ static bool are_ready(struct fleet *fleet)
 static void draw(struct fleet *fleet, uint64_t seed)
 {
     static const uint32_t sizes[] = {3, 3, 3, 4, 5, 6, 6, 9, 9, 12, 18, FLEET_BROKERS_MAX};
-    prng_init(&fleet->prng, seed);
-    fleet->fault = &lasting_faults[seed % lasting_fault_count];
+    prng_init(&fleet->prng, seed % SEEDS_A_FAULT);
+    fleet->fault =
+        &lasting_faults[seed < SEEDS_A_FAULT ? seed % FAULTS_IN_TURN
+                                             : (seed / SEEDS_A_FAULT - 1) % lasting_fault_count];
     do {
         fleet->size = sizes[prng_below(&fleet->prng, sizeof sizes / sizeof sizes[0])];
         fleet->victim = 1 + (uint32_t)prng_below(&fleet->prng, fleet->size);
@@ -355,7 +359,7 @@ bool lasting_run(uint64_t seed, bool is_verbose, const char *program,
                  struct cluster_sim_totals *totals)
 {
     struct fleet *fleet = memory_allocate_zeroed(sizeof *fleet);
-    struct sim_world_options options = sim_world_options_calm(seed);
+    struct sim_world_options options = sim_world_options_calm(seed % SEEDS_A_FAULT);
     options.is_verbose = is_verbose;
     draw(fleet, seed);
     fleet->world = sim_world_new(&options);

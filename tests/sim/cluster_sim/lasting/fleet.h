@@ -57,7 +57,8 @@ struct lasting_fault {
 extern const struct lasting_fault lasting_faults[];
 extern const size_t lasting_fault_count;
 
-/* The seed modulo lasting_fault_count chooses the fault.  Otherwise as cluster_sim_run(). */
+/* The millions of the seed choose the fault, from 1 on, and the rest draws the world.  Smaller
+ * seeds take the first twelve faults in turn.  Otherwise as cluster_sim_run(). */
 bool lasting_run(uint64_t seed, bool is_verbose, const char *program,
                  struct cluster_sim_totals *totals);
 
