@@ -298,14 +298,17 @@ static bool has_been_led(const struct broker_shard *shard, const struct cluster_
 
 static uint64_t leader_wait_ms(const struct metadata_work *work)
 {
+    /* An isolated broker hears of no election, so its client should ask another one soon. */
+    if (broker_is_isolated(work->request->shard)) {
+        return 0;
+    }
     for (int32_t i = 0; i < work->body->topics_count; i++) {
         const struct cluster_topic *topic = find_requested(work, i);
         if (topic != NULL && !has_been_led(work->request->shard, topic)) {
             return FIRST_LEADER_WAIT_MS;
         }
     }
-    /* An isolated broker hears of no election, so its client should ask another one soon. */
-    return broker_is_isolated(work->request->shard) ? 0 : LEADER_WAIT_MS;
+    return LEADER_WAIT_MS;
 }
 
 static void waited_for_leaders(struct delayed_operation *condition, bool in_time)
