@@ -6,7 +6,7 @@
  *
  *   1. for each topic, the squares of its counts on the brokers, and what exceeds a shard's fair
  * part;
- *   2. the squares of the brokers' weights, as long as two differ by more than a tolerance;
+ *   2. the squares of the brokers' weights, or zero while no two differ by more than a tolerance;
  *   3. the squares of the brokers' and shards' counts over all topics.
  *
  * A step moves one partition, or swaps two of one topic.  A replica that the plan moves anyway

@@ -60,9 +60,10 @@ struct peer_link {
     struct lasting_delay comparable_trip;
     uint64_t delivered_bytes; /* up to the last answered ping */
     uint64_t delivered_ns;
-    bool is_wanted; /* since the last sweep */
-    bool is_unused; /* closed by a sweep */
-    bool is_shared; /* the other shards have its status */
+    uint32_t bytes_per_ms; /* delivered between the last two responses */
+    bool is_wanted;        /* since the last sweep */
+    bool is_unused;        /* closed by a sweep */
+    bool is_shared;        /* the other shards have its status */
     bool was_handshake_slow;
     uint64_t ping_sent_ns;    /* time at which the unanswered ping was sent; 0: none */
     uint64_t ping_due_ns;     /* earlier than that when this broker lacks processor time */
@@ -254,8 +255,8 @@ static void note_round_trip(struct peer_link *link, const struct peer_ping_respo
     uint64_t bytes =
         link->way.end > link->delivered_bytes ? link->way.end - link->delivered_bytes : 0;
     uint32_t bytes_per_ms = (uint32_t)(bytes / ((now_ns - link->delivered_ns) / MS_NS + 1));
-    status->bytes_per_ms = bytes_per_ms;
-    status->reverse_bytes_per_ms = response->reverse_bytes_per_ms;
+    link->bytes_per_ms = bytes_per_ms;
+    status->sent_bytes_per_ms = response->sent_bytes_per_ms;
     status->hot_trip_ms = response->hot_trip_ms;
     status->latest_trip_ms = (uint32_t)(trip_ns / MS_NS);
     status->peak_bytes_per_ms = (uint32_t)(status->peak_bytes_per_ms * PEAK_KEPT_PERCENT / 100);
@@ -381,6 +382,24 @@ static void schedule_pings(struct peer_links *links)
     io_timer_start(links->shard->loop, &links->ping, links->ping_due_ns);
 }
 
+/* Shard 0 judges the broker by the links of all shards. */
+static void publish_load(const struct peer_links *links)
+{
+    uint64_t bytes_per_ms = 0;
+    uint64_t slowest = 0;
+    size_t position = 0;
+    const struct peer_link *link = NULL;
+    while ((link = map_next(&links->links, &position)) != NULL) {
+        if (link->status.is_attached && io_now_ns(links->shard->loop) < link->status.overdue_ns) {
+            uint64_t trip = (uint64_t)link->status.round_trip_ms << 32 | link->broker_id;
+            slowest = trip > slowest && link->status.round_trip_ms > 0 ? trip : slowest;
+            bytes_per_ms += link->bytes_per_ms;
+        }
+    }
+    counter_set(&links->shard->stats.link_bytes_per_ms, bytes_per_ms);
+    counter_set(&links->shard->stats.slowest_link, slowest);
+}
+
 static void ping_due(struct io_timer *timer)
 {
     struct peer_links *links = container_of(timer, struct peer_links, ping);
@@ -411,6 +430,7 @@ static void ping_due(struct io_timer *timer)
             peer_dial_give_up(&link->dial, "no answer", false);
         }
     }
+    publish_load(links);
     schedule_pings(links);
 }
 

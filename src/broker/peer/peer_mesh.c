@@ -78,32 +78,49 @@ static void compare_delays(const struct broker_shard *shard, struct peer_mesh *m
                         fitness_takes_data(status->fitness) ? status->flush_ms : UINT32_MAX);
         keep_two_lowest(nearest, status->nearest_ms);
         keep_two_lowest(own, status->comparable_trip_ms);
-        if (status->round_trip_ms > mesh->slowest_ms) {
-            mesh->slowest_ms = status->round_trip_ms;
-            mesh->slowest_to = status->broker_id;
-        }
     }
     mesh->nearest_ms = own[0] != UINT32_MAX ? own[0] : 0;
     mesh->others_flush_ms = flushes[1];
     mesh->others_nearest_ms = nearest[1];
 }
 
-static void compare_loads(const struct broker_shard *shard, struct peer_mesh *mesh)
+static void find_slowest_link(const struct broker *broker, struct peer_mesh *mesh)
+{
+    for (uint32_t i = 0; i < broker->shard_count; i++) {
+        uint64_t link = counter_read(&broker->shard_states[i].stats.slowest_link);
+        if (link >> 32 > mesh->slowest_ms) {
+            mesh->slowest_ms = (uint32_t)(link >> 32);
+            mesh->slowest_to = (uint32_t)link;
+        }
+    }
+}
+
+uint32_t peer_mesh_sent_bytes_per_ms(const struct broker *broker)
 {
     uint64_t sent = 0;
-    uint64_t received = 0;
+    for (uint32_t i = 0; i < broker->shard_count; i++) {
+        sent += counter_read(&broker->shard_states[i].stats.link_bytes_per_ms);
+    }
+    return (uint32_t)sent;
+}
+
+static void compare_loads(const struct broker_shard *shard, struct peer_mesh *mesh)
+{
+    uint64_t sent = peer_mesh_sent_bytes_per_ms(shard->broker);
+    uint64_t others_sent = 0;
+    uint32_t others = 0;
     size_t position = 0;
     const struct peer_status *status = NULL;
     while ((status = peer_links_next(shard->links, &position)) != NULL) {
         if (answers(shard, status)) {
-            sent += status->bytes_per_ms;
-            received += status->reverse_bytes_per_ms;
+            others++;
+            others_sent += status->sent_bytes_per_ms;
             if (status->hot_trip_ms > mesh->others_hot_trip_ms) {
                 mesh->others_hot_trip_ms = status->hot_trip_ms;
             }
         }
     }
-    mesh->is_hot = sent >= HOT_BYTES_PER_MS_MIN && sent > 2 * received;
+    mesh->is_hot = sent >= HOT_BYTES_PER_MS_MIN && sent * others > 2 * others_sent;
 }
 
 struct peer_mesh peer_mesh_judge(struct broker_shard *shard)
@@ -136,5 +153,6 @@ struct peer_mesh peer_mesh_judge(struct broker_shard *shard)
     mesh.is_at_fault = broken_here >= fewest_there;
     compare_delays(shard, &mesh);
     compare_loads(shard, &mesh);
+    find_slowest_link(shard->broker, &mesh);
     return mesh;
 }

@@ -21,12 +21,13 @@ struct peer_mesh {
      * UINT32_MAX: there are no two. */
     uint32_t others_flush_ms;
     uint32_t others_nearest_ms;
-    bool is_hot;                 /* this broker sends far more than it receives */
+    bool is_hot;                 /* this broker sends over twice the mean of its peers */
     uint32_t others_hot_trip_ms; /* the highest */
 };
 
 /* Also updates is_reached_by_others of all links. */
 struct peer_mesh peer_mesh_judge(struct broker_shard *shard);
+uint32_t peer_mesh_sent_bytes_per_ms(const struct broker *broker);
 /* Lists the brokers that answer, and returns their number. */
 uint32_t peer_mesh_list_reached(const struct broker_shard *shard,
                                 uint32_t reached[CLUSTER_BROKERS_MAX], uint32_t *nearest_ms);

@@ -63,9 +63,9 @@ void api_peer_ping(struct request *request, struct peer_ping_request *body)
     response.reverse_trip_ms = UINT32_MAX;
     if (reverse != NULL && reverse->is_attached) {
         response.reverse_trip_ms = reverse->latest_trip_ms;
-        response.reverse_bytes_per_ms = reverse->bytes_per_ms;
         response.reverse_peak_bytes_per_ms = reverse->peak_bytes_per_ms;
     }
+    response.sent_bytes_per_ms = peer_mesh_sent_bytes_per_ms(request->shard->broker);
     response.hot_trip_ms = request->shard->broker->hot_trip_ms;
     peer_ping_respond(request, &response);
 }

@@ -266,7 +266,7 @@ const struct lasting_fault lasting_faults[] = {
     {"a return from far behind", return_far_behind, NULL, 0, 3000, 3, FLEET_ANY},
     {"a new broker", grow_under_load, NULL, 0, 1000, 6, FLEET_WITHOUT_VICTIM},
     {"far brokers everywhere", move_all_far, "link_slow", 0, 1000, 3, FLEET_ANY},
-    {"a hot partition", fill_equal_links, NULL, 0, 1500, 3, FLEET_SMALLEST},
+    {"a hot partition", fill_equal_links, NULL, 0, 1500, 3, FLEET_OF_THREE},
     {"little bandwidth", fill_narrow_links, NULL, 20000, 250, 3, FLEET_SMALLEST},
 };
 

@@ -203,7 +203,7 @@ static void draw(struct fleet *fleet, uint64_t seed)
         fleet->victim = 1 + (uint32_t)prng_below(&fleet->prng, fleet->size);
         fleet->witness = 1 + (uint32_t)prng_below(&fleet->prng, fleet->size);
     } while (fleet->size < fleet->fault->size_min ||
-             (fleet->fault->shape == FLEET_SMALLEST && fleet->size > 3) ||
+             (fleet->fault->shape >= FLEET_OF_THREE && fleet->size > 3) ||
              (fleet->fault->shape == FLEET_WITHOUT_VICTIM && fleet->victim <= 3) ||
              fleet_rack(fleet, fleet->victim) == fleet_rack(fleet, fleet->witness));
 }

@@ -41,6 +41,7 @@ struct fleet {
 enum fleet_shape {
     FLEET_ANY,
     FLEET_WITHOUT_VICTIM, /* which has not started yet */
+    FLEET_OF_THREE,
     FLEET_SMALLEST, /* three brokers of one shard, so pings share their connections with all data */
 };
 
