@@ -92,6 +92,9 @@ static void repaired(struct range_upload *upload, enum range_upload_result resul
         const struct archive_note note = {.kind = ARCHIVE_NOTE_REPLACEMENT,
                                           .entry.object = upload->object};
         (void)tier_propose(leader, note); /* or after the next pass */
+        struct replica_group_view view;
+        replica_group_view(partition->group, &view);
+        leader->replacement_index = view.last_index;
     }
     go_on(probe, partition);
 }

@@ -56,6 +56,7 @@ struct tier_leader {
     int64_t due_offset;           /* the records below are due for upload */
     int64_t lag_offset;           /* an earlier due_offset, and since when it is due */
     uint64_t lag_since_ns;
+    uint64_t replacement_index; /* of the last REPLACEMENT note that it has proposed */
 
     struct list_node sweep_node; /* in tiers->sweep_queue, or in no list */
     struct sweep_schedule sweep;

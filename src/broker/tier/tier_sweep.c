@@ -87,6 +87,16 @@ static enum verdict judge_unlisted(const struct tier_leader *leader,
     return is_switched_off(partition) ? DELETED : UNKNOWN;
 }
 
+/* The replacement of a lost object is unknown from its upload until its note is applied. */
+static bool may_be_replacement(const struct tier_leader *leader,
+                               const struct archive_object *object)
+{
+    struct replica_group_view view;
+    replica_group_view(leader->partition->group, &view);
+    return object->term == leader->partition->leadership.term &&
+           (leader->tiers->running_repairs > 0 || view.applied_index < leader->replacement_index);
+}
+
 /* Returns true when the object is to be deleted, and counts the others. */
 static bool judge(struct tier_sweep *sweep, const struct io_store_entry *entry)
 {
@@ -112,7 +122,8 @@ static bool judge(struct tier_sweep *sweep, const struct io_store_entry *entry)
     if (verdict != UNKNOWN) {
         return verdict == DELETED;
     }
-    if (sweep->deletes_orphans && entry->modified_ms <= leader->orphans_until_ms) {
+    if (sweep->deletes_orphans && entry->modified_ms <= leader->orphans_until_ms &&
+        !may_be_replacement(leader, &object)) {
         return true;
     }
     sweep->findings.unknown++;

@@ -145,6 +145,12 @@ struct log *replica_group_log(struct replica_group *group)
     return NULL;
 }
 
+void replica_group_view(const struct replica_group *group, struct replica_group_view *view)
+{
+    *view = (struct replica_group_view){.last_index = world.note_count,
+                                        .applied_index = world.applied_count};
+}
+
 uint64_t replica_high_watermark(const struct replica_group *group)
 {
     return 1000;
@@ -598,6 +604,22 @@ static void a_sweep_spares_all_that_counts_or_still_may(void **state)
     assert_true(is_swept_after_days(&other));
 }
 
+static void a_sweep_spares_a_replacement_until_its_note_is_applied(void **state)
+{
+    (void)state;
+    archive_up_to(10);
+    tier_probe(&world.partition, 1);
+    answer_probe(IO_STORE_MISSING);
+    struct archive_object replacement = world.objects[0];
+    replacement.nonce = 99;
+    world.uploads[1]->object = replacement;
+    assert_false(is_swept_after_days(&replacement));
+    end_upload(1, RANGE_UPLOAD_OK);
+    assert_false(is_swept_after_days(&replacement));
+    commit_notes();
+    assert_true(is_swept_after_days(&world.objects[0]));
+}
+
 static void each_unknown_object_gets_the_whole_retention(void **state)
 {
     (void)state;
@@ -715,6 +737,7 @@ int main(void)
         TEST(switching_off_outlasts_the_removal_of_its_permission),
         TEST(switching_on_again_waits_for_the_empty_list),
         TEST(a_sweep_spares_all_that_counts_or_still_may),
+        TEST(a_sweep_spares_a_replacement_until_its_note_is_applied),
         TEST(each_unknown_object_gets_the_whole_retention),
         TEST(an_object_beyond_the_end_of_the_log_stays),
         TEST(only_a_proven_owner_deletes),
