@@ -261,8 +261,9 @@ def test_health_and_verify_name_a_lost_object(make_tiered):
         return result.returncode, counts["partitions"], counts["failed_partitions"], counts["records"]
     assert verify() == (0, 1, 0, tiered.end)
     lost = tiered.objects()[1]
+    assert not tiered.cluster.stop_all()  # after a kill the segments may return, and repair the object
     lost.path.unlink()
-    tiered.cluster.kill_and_restart()
+    tiered.cluster.start()
     wait_for_problems(tiered, "remote_records_lost")
     assert verify(TOPIC, "--timeout-ms", 2000) == (1, 1, 1, lost.first)
     tiered.delete_before(lost.end)
