@@ -27,6 +27,19 @@ def test_a_broker_that_is_cut_off_sends_its_clients_to_the_others(make_cluster):
     assert "controller leader: none" in cluster.tool("cluster", "status").stdout
 
 
+def test_a_broker_that_is_cut_off_waits_for_no_creation_of_a_topic(make_cluster):
+    cluster = make_cluster(tls=False).start()
+    survivor = cluster.brokers[1]
+    cluster.brokers[2].kill()
+    cluster.brokers[3].kill()
+    wait_for(lambda: fitness(survivor, 1) == "cut_off", "broker 1 is cut off")
+    with Client(survivor.kafka_port) as client:
+        # After one wait for the controller, the broker would close the connection.
+        for _ in range(3):
+            assert client.ask("metadata", 9, topics=[{"name": "new"}], allow_auto_topic_creation=True)["topics"][0]["error_code"] == 5
+            assert client.ask("find_coordinator", 3, key="group")["error_code"] == 15
+
+
 def test_a_leader_that_lacks_processor_time_steps_aside(make_cluster):
     cluster = make_cluster(tls=False).start()
     witness = cluster.controller()

@@ -16,6 +16,7 @@
 #include "broker/connection/request.h"
 #include "broker/controller/forward.h"
 #include "broker/coordinator/coordinator_kind.h"
+#include "broker/peer/live_brokers.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/create_topics.h"
@@ -150,7 +151,8 @@ void topic_creation_start(struct topic_creation *creation)
     request.timeout_ms = WAIT_MS;
     request.topics =
         arena_allocate_array(creation->arena, (size_t)creation->count, sizeof(*request.topics));
-    if (request.topics == NULL) {
+    /* The client of an isolated broker should ask another one soon. */
+    if (request.topics == NULL || broker_is_isolated(creation->shard)) {
         for (int32_t i = 0; i < creation->count; i++) {
             creation->errors[i] = WIRE_ERROR_LEADER_NOT_AVAILABLE;
         }
