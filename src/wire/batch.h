@@ -131,6 +131,10 @@ struct wire_header {
 
 /* Takes the first header off a copy of a record's headers.  Returns false when none is left. */
 bool wire_header_take(struct wire_bytes *headers, struct wire_header *header);
+/* Removes some headers of a record.  The others replace the content of scratch, and live there. */
+void wire_record_remove_headers(struct wire_record *record,
+                                bool (*is_removed)(const struct wire_header *header),
+                                struct wire_writer *scratch);
 
 /* Limit for a record in compressed data.  A reader holds a whole record in memory, and a few
  * compressed bytes can claim gigabytes. */
@@ -171,6 +175,11 @@ enum wire_batch_rest wire_batch_filter(const struct wire_batch *batch,
                                        bool (*keeps)(const struct wire_record *record,
                                                      void *context),
                                        void *context, struct buf **rest);
+/* Writes the record as its batch has it. */
+void wire_record_copy(const struct wire_record *record, struct wire_writer *writer);
+/* Returns a new buf with the header of a batch, and some of its records, decompressed. */
+struct buf *wire_batch_excerpt(const uint8_t *head, const uint8_t *records, size_t length,
+                               int32_t count);
 /* Returns a new buf with the header of a whole batch and no records.  The header keeps the
  * producer's sequence. */
 struct buf *wire_batch_empty(const struct wire_batch *batch);
@@ -204,6 +213,9 @@ void wire_batch_writer_add_record(struct wire_batch_writer *batch, const struct 
 void wire_batch_writer_set_producer(struct wire_batch_writer *batch, int64_t id, int16_t epoch,
                                     int32_t sequence);
 struct buf *wire_batch_writer_finish(struct wire_batch_writer *batch);
+/* Replaces finish, and compresses the records unless this makes them larger. */
+struct buf *wire_batch_writer_compress(struct wire_batch_writer *batch,
+                                       enum wire_compression compression);
 /* Drops the batch.  Replaces finish. */
 void wire_batch_writer_drop(struct wire_batch_writer *batch);
 

@@ -44,6 +44,12 @@ static struct buf *finish(struct wire_writer *writer)
     return buf;
 }
 
+void wire_record_copy(const struct wire_record *record, struct wire_writer *writer)
+{
+    wire_write_varint(writer, record->encoded.length);
+    wire_write_raw(writer, record->encoded.data, (size_t)record->encoded.length);
+}
+
 /* The kept records, encoded one after another. */
 struct kept {
     struct wire_writer records;
@@ -57,8 +63,7 @@ static void keep_record(struct kept *kept, const struct wire_record *record)
 {
     kept->bytes += (size_t)record->encoded.length;
     if (kept->bytes <= KEPT_BYTES_MAX) {
-        wire_write_varint(&kept->records, record->encoded.length);
-        wire_write_raw(&kept->records, record->encoded.data, (size_t)record->encoded.length);
+        wire_record_copy(record, &kept->records);
     }
     if (kept->count == 0 || record->timestamp_ms > kept->max_timestamp_ms) {
         kept->max_timestamp_ms = record->timestamp_ms;
@@ -131,15 +136,22 @@ enum wire_batch_rest wire_batch_filter(const struct wire_batch *batch,
     return result;
 }
 
+struct buf *wire_batch_excerpt(const uint8_t *head, const uint8_t *records, size_t length,
+                               int32_t count)
+{
+    struct wire_writer writer;
+    wire_writer_init(&writer, WIRE_BATCH_HEAD_BYTES + length);
+    wire_write_raw(&writer, head, WIRE_BATCH_HEAD_BYTES);
+    wire_write_raw(&writer, records, length);
+    wire_patch_int32(&writer, PLACE_RECORD_COUNT, count);
+    writer.buf->data[PLACE_ATTRIBUTES + 1] &= (uint8_t)~COMPRESSION_BITS;
+    return finish(&writer);
+}
+
 struct buf *wire_batch_empty(const struct wire_batch *batch)
 {
     require(batch->data != NULL);
-    struct wire_writer writer;
-    wire_writer_init(&writer, WIRE_BATCH_HEAD_BYTES);
-    wire_write_raw(&writer, batch->data, WIRE_BATCH_HEAD_BYTES);
-    wire_patch_int32(&writer, PLACE_RECORD_COUNT, 0);
-    writer.buf->data[PLACE_ATTRIBUTES + 1] &= (uint8_t)~COMPRESSION_BITS;
-    return finish(&writer);
+    return wire_batch_excerpt(batch->data, batch->data, 0, 0);
 }
 
 struct buf *wire_batch_filler(int64_t base_offset, int32_t last_offset_delta, int32_t leader_epoch)

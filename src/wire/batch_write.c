@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * batch_write.c -- builds the broker's own record batches: uncompressed, without a producer.
+ * batch_write.c -- builds the broker's own record batches.
  *
  * The writer first writes a header with zeros for the counts, and fills them in after the last
  * record.
@@ -10,9 +10,11 @@
 #include "base/assert.h"
 #include "base/big_endian.h"
 #include "wire/batch.h"
+#include "wire/compress.h"
 
 #define MAGIC 2
 #define PLACE_LENGTH 8
+#define PLACE_COMPRESSION 22
 #define PLACE_LAST_OFFSET_DELTA 23
 #define PLACE_PRODUCER_ID 43
 #define PLACE_PRODUCER_EPOCH 51
@@ -92,6 +94,23 @@ void wire_batch_writer_add_record(struct wire_batch_writer *batch, const struct 
     }
 }
 
+void wire_record_remove_headers(struct wire_record *record,
+                                bool (*is_removed)(const struct wire_header *header),
+                                struct wire_writer *scratch)
+{
+    struct wire_header header;
+    scratch->buf->length_bytes = 0;
+    while (wire_header_take(&record->headers, &header)) {
+        if (is_removed(&header)) {
+            record->header_count--;
+        } else {
+            write_part(scratch, header.key);
+            write_part(scratch, header.value);
+        }
+    }
+    record->headers = (struct wire_bytes){scratch->buf->data, (int32_t)scratch->buf->length_bytes};
+}
+
 void wire_batch_writer_add(struct wire_batch_writer *batch, const void *key, int32_t key_length,
                            const void *value, int32_t value_length)
 {
@@ -120,6 +139,24 @@ struct buf *wire_batch_writer_finish(struct wire_batch_writer *batch)
     struct buf *buf = wire_writer_take(writer);
     wire_batch_write_crc(buf->data, buf->length_bytes);
     return buf;
+}
+
+struct buf *wire_batch_writer_compress(struct wire_batch_writer *batch,
+                                       enum wire_compression compression)
+{
+    struct buf *plain = batch->writer.buf;
+    size_t bytes = plain->length_bytes - WIRE_BATCH_HEAD_BYTES;
+    struct buf *body =
+        compression != WIRE_COMPRESSION_NONE
+            ? wire_compress((int)compression, plain->data + WIRE_BATCH_HEAD_BYTES, bytes)
+            : NULL;
+    if (body != NULL && body->length_bytes < bytes) {
+        plain->data[PLACE_COMPRESSION] = (uint8_t)compression;
+        plain->length_bytes = WIRE_BATCH_HEAD_BYTES;
+        wire_write_raw(&batch->writer, body->data, body->length_bytes);
+    }
+    buf_release(body);
+    return wire_batch_writer_finish(batch);
 }
 
 void wire_batch_writer_drop(struct wire_batch_writer *batch)
