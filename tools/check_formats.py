@@ -72,7 +72,9 @@ CODECS = (
     Codec("registry-records", "CLUSTER_LEVEL_REGISTRY", "registry/record.c", r"key_of|\w*value_of"),
     Codec("registry-snapshot", "SNAPSHOT_VERSION", "registry/snapshot.c"),
     Codec("share-snapshot", "SNAPSHOT_VERSION", "share/table.c"),
-    Codec("share-records", "(KEY|VALUE)_VERSION", "share/records.c", enums="stored_state"),
+    Codec("share-records", "(KEY|VALUE|FIELDS)_VERSION", "share/records.c", enums="stored_state"),
+    Codec("share-window", "CLUSTER_LEVEL_SHARE_LOCKS", "share/window_codec.c", "kind_of.*|window_checkpoint_id", enums="share_outcome"),
+    Codec("share-locks", "CLUSTER_LEVEL_SHARE_LOCKS", "broker/share/share_locks.c", "share_member_of"),
     Codec("controller-snapshot", f"FORMAT_VERSION|{LEVEL}", "cluster/snapshot.c"),
     Codec("controller-records", LEVEL, "cluster/record.[ch]", "has_named_listeners",
           "cluster_replica_state cluster_quota_key cluster_entity_type cluster_mechanism "

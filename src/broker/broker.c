@@ -22,6 +22,7 @@
 #include "broker/controller/first_admin.h"
 #include "broker/coordinator/registry_call.h"
 #include "broker/coordinator/share_coordinator.h"
+#include "broker/coordinator/share_host.h"
 #include "broker/coordinator/txn_message.h"
 #include "broker/fault/fault_rule.h"
 #include "broker/peer/certificate_watch.h"
@@ -81,6 +82,7 @@ static const struct broker_hooks broker_hooks = {
     .partition_features = partition_feature_table,
     .send_leader_calls = txn_message_send,
     .store_share_state = share_coordinator_store,
+    .list_share_members = share_host_list_members,
     .call_registry = registry_call,
     .create_internal_topic = topic_creation_start_internal,
 };

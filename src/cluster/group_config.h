@@ -36,6 +36,7 @@ enum group_config_key {
     GROUP_CONFIG_DEAD_LETTER_TOPIC,
     GROUP_CONFIG_SHARE_OFFSET_RESET,
     GROUP_CONFIG_SHARE_ISOLATION,
+    GROUP_CONFIG_SHARE_ORDERING,
     GROUP_CONFIG_KEYS,
 };
 
@@ -90,6 +91,7 @@ enum group_offset_reset {
 enum group_offset_reset group_config_offset_reset(const struct group_config *config,
                                                   int64_t *duration_ms);
 bool group_config_reads_committed(const struct group_config *config);
+bool group_config_orders_keys(const struct group_config *config);
 
 /* Never returns NULL: a group without configs has all values unset. */
 const struct group_config *cluster_group_config(const struct cluster_metadata *metadata,

@@ -58,6 +58,8 @@ const struct topic_config_row group_config_rows[GROUP_CONFIG_KEYS] = {
     {"share.isolation.level", "", TOPIC_CONFIG_STRING, "read_uncommitted", 0, 0,
      "read_committed,read_uncommitted", true,
      "Whether the share group gets the records of open and aborted transactions."},
+    {"share.ordering", "", TOPIC_CONFIG_STRING, "none", 0, 0, "none,key", true,
+     "With key, a record waits until the earlier records of its key are finished."},
 };
 
 enum group_config_key group_config_key_of(struct wire_string name)
@@ -71,6 +73,9 @@ enum group_config_key group_config_key_of(struct wire_string name)
 
 int16_t group_config_level(enum group_config_key key)
 {
+    if (key == GROUP_CONFIG_SHARE_ORDERING) {
+        return CLUSTER_LEVEL_SHARE_LOCKS;
+    }
     return key <= GROUP_CONFIG_SESSION_TIMEOUT ? CLUSTER_LEVEL_TRANSACTIONS : CLUSTER_LEVEL_QUEUES;
 }
 
@@ -195,4 +200,9 @@ bool group_config_reads_committed(const struct group_config *config)
 {
     return wire_string_equal(group_config_text(config, GROUP_CONFIG_SHARE_ISOLATION),
                              "read_committed");
+}
+
+bool group_config_orders_keys(const struct group_config *config)
+{
+    return wire_string_equal(group_config_text(config, GROUP_CONFIG_SHARE_ORDERING), "key");
 }

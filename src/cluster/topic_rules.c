@@ -63,14 +63,14 @@ static const char *const contradictions[CONTRADICTIONS] = {
 
 _Static_assert(EXCLUSIONS + CONTRADICTIONS < 32, "a word holds a set of conflicts");
 
-/* A delay topic and a mirror bring records that are acknowledged, and that nobody could correct.
- * So a delay topic checks its own writers for all its targets (cluster_delay_limits()). */
+/* Queues, delay topics and mirrors bring records that are acknowledged, and that nobody could
+ * correct. So a delay topic checks its own writers for all its targets (cluster_delay_limits()). */
 static const uint32_t bound_writers[TOPIC_CHECKS] = {
-    [TOPIC_CHECK_SIZE] = BIT(TOPIC_WRITER_PRODUCER) | BIT(TOPIC_WRITER_DEAD_LETTERS),
+    [TOPIC_CHECK_SIZE] = BIT(TOPIC_WRITER_PRODUCER),
     [TOPIC_CHECK_TIMESTAMPS] = BIT(TOPIC_WRITER_PRODUCER) | BIT(TOPIC_WRITER_DEAD_LETTERS),
     [TOPIC_CHECK_KEYS] = BIT(TOPIC_WRITER_PRODUCER) | BIT(TOPIC_WRITER_DEAD_LETTERS),
     [TOPIC_CHECK_SCHEMAS] = BIT(TOPIC_WRITER_PRODUCER),
-    [TOPIC_CHECK_DELAY] = BIT(TOPIC_WRITER_PRODUCER) | BIT(TOPIC_WRITER_DEAD_LETTERS),
+    [TOPIC_CHECK_DELAY] = BIT(TOPIC_WRITER_PRODUCER),
     [TOPIC_CHECK_REPLICAS] = BIT(TOPIC_WRITERS) - 1,
 };
 

@@ -1,7 +1,12 @@
 share_sources = files(
+  'deferred.c',
+  'outcome.c',
   'records.c',
   'table.c',
   'window.c',
+  'window_codec.c',
+  'window_deferral.c',
+  'window_order.c',
 )
 share_library = static_library('share', share_sources,
   include_directories: source_include,

@@ -6,10 +6,14 @@
  */
 #include "share/records.h"
 
+#include "base/assert.h"
 #include "base/memory.h"
+#include "share/window_codec.h"
 
 #define KEY_VERSION 0
+#define CHECKPOINT_KEY_VERSION 10000
 #define VALUE_VERSION 0
+#define FIELDS_VERSION 1
 
 enum stored_state { STORED_AVAILABLE = 0, STORED_ACKNOWLEDGED = 2, STORED_ARCHIVING = 3 };
 
@@ -26,7 +30,7 @@ void share_key_encode(const share_key *key, struct wire_writer *writer)
 void share_state_encode(const share_state *state, struct wire_writer *writer)
 {
     wire_write_int16(writer, VALUE_VERSION);
-    share_snapshot_value_record_encode(state, VALUE_VERSION, writer);
+    share_snapshot_value_record_encode(state, FIELDS_VERSION, writer);
 }
 
 static void add_batch(share_state *state, int64_t first_offset, int64_t end_offset,
@@ -42,8 +46,8 @@ static void add_batch(share_state *state, int64_t first_offset, int64_t end_offs
                       .delivery_count = (int16_t)delivery_count};
 }
 
-void share_state_encode_window(share_state state, const struct share_window *window,
-                               struct wire_writer *writer)
+static void encode_batches(share_state state, const struct share_window *window,
+                           struct wire_writer *writer)
 {
     int64_t offset = share_window_start_offset(window);
     state.start_offset = offset;
@@ -62,15 +66,68 @@ void share_state_encode_window(share_state state, const struct share_window *win
     memory_free(state.state_batches);
 }
 
+static struct wire_bytes bytes_of(const struct buf *buf)
+{
+    return buf != NULL ? (struct wire_bytes){buf->data, (int32_t)buf->length_bytes}
+                       : (struct wire_bytes){0};
+}
+
+void share_state_encode_window(share_state state, const struct share_window *window,
+                               struct wire_writer *writer)
+{
+    if (!window->rules.stores_locks) {
+        require(window->deferred.count == 0);
+        encode_batches(state, window, writer);
+        return;
+    }
+    struct wire_writer records;
+    wire_writer_init(&records, 256 + 12 * (size_t)window->ranges.count);
+    window_encode(window, state.checkpoint_id == 0, &records);
+    state.start_offset = share_window_start_offset(window);
+    state.window = bytes_of(records.buf);
+    share_state_encode(&state, writer);
+    wire_writer_free(&records);
+}
+
+void share_state_encode_change(share_state state, struct share_window *window,
+                               struct wire_writer *writer)
+{
+    struct buf *checkpoint = window_take_checkpoint(&window->deferred);
+    state.checkpoint = bytes_of(checkpoint);
+    state.checkpoint_id = window->deferred.checkpoint_id;
+    share_state_encode_window(state, window, writer);
+    buf_release(checkpoint);
+}
+
+struct buf *share_checkpoint_key(struct wire_bytes key)
+{
+    struct wire_writer writer;
+    wire_writer_init(&writer, (size_t)key.length);
+    wire_write_int16(&writer, CHECKPOINT_KEY_VERSION);
+    wire_write_raw(&writer, key.data + sizeof(int16_t), (size_t)key.length - sizeof(int16_t));
+    return wire_writer_take(&writer);
+}
+
 /* ---- Reading ---- */
 
-bool share_key_decode(share_key *key, struct wire_bytes bytes)
+static bool decode_key(share_key *key, struct wire_bytes bytes, int16_t version)
 {
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, bytes.data, bytes.length > 0 ? (size_t)bytes.length : 0, NULL);
-    return wire_read_int16(&cursor) == KEY_VERSION &&
+    return wire_read_int16(&cursor) == version &&
            share_snapshot_key_record_decode(key, KEY_VERSION, &cursor) &&
            wire_expect_end(&cursor) && key->group_id.length > 0 && key->partition >= 0;
+}
+
+bool share_key_decode(share_key *key, struct wire_bytes bytes)
+{
+    return decode_key(key, bytes, KEY_VERSION);
+}
+
+bool share_key_is_checkpoint(struct wire_bytes key)
+{
+    share_key names;
+    return decode_key(&names, key, CHECKPOINT_KEY_VERSION);
 }
 
 static bool has_valid_batches(const share_state *state)
@@ -99,7 +156,7 @@ bool share_state_decode(share_state *state, struct wire_bytes bytes, struct aren
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, bytes.data, bytes.length > 0 ? (size_t)bytes.length : 0, arena);
     return wire_read_int16(&cursor) == VALUE_VERSION &&
-           share_snapshot_value_record_decode(state, VALUE_VERSION, &cursor) &&
+           share_snapshot_value_record_decode(state, FIELDS_VERSION, &cursor) &&
            wire_expect_end(&cursor) && state->raft_group_id > 0 && state->state_epoch >= 0 &&
            has_valid_batches(state);
 }
@@ -109,14 +166,28 @@ bool share_state_starts_at(struct wire_bytes bytes, int64_t start_offset)
     struct arena arena;
     share_state state;
     arena_init(&arena, SHARE_STATE_DECODED_BYTES_MAX);
-    bool is_valid = share_state_decode(&state, bytes, &arena);
+    struct share_window window = {0};
+    bool is_valid = share_state_decode(&state, bytes, &arena) &&
+                    state.start_offset == start_offset &&
+                    (start_offset < 0 || share_state_restore(&state, &window));
+    share_window_free(&window);
     arena_free(&arena);
-    return is_valid && state.start_offset == start_offset;
+    return is_valid;
 }
 
-void share_state_restore(const share_state *state, struct share_window *window)
+void share_state_join(share_state *state, struct wire_bytes checkpoint_value)
 {
-    share_window_reset(window, state->start_offset);
+    struct arena arena;
+    share_state holder;
+    arena_init(&arena, SHARE_STATE_DECODED_BYTES_MAX);
+    if (state->checkpoint_id != 0 && share_state_decode(&holder, checkpoint_value, &arena)) {
+        state->checkpoint = holder.checkpoint;
+    }
+    arena_free(&arena);
+}
+
+static void restore_batches(const share_state *state, struct share_window *window)
+{
     for (int32_t i = 0; i < state->state_batches_count; i++) {
         const state_batch *batch = &state->state_batches[i];
         struct share_range range = {.first_offset = window->end_offset,
@@ -132,5 +203,20 @@ void share_state_restore(const share_state *state, struct share_window *window)
         }
         share_window_restore(window, range);
     }
+}
+
+bool share_state_restore(const share_state *state, struct share_window *window)
+{
+    bool is_valid = true;
+    share_window_reset(window, state->start_offset);
+    if (state->window.length <= 0) {
+        restore_batches(state, window);
+    } else if (state->checkpoint_id != window_checkpoint_id(state->checkpoint) ||
+               !window_decode(window, state->window, state->checkpoint) ||
+               share_window_start_offset(window) != state->start_offset) {
+        share_window_reset(window, state->start_offset);
+        is_valid = false;
+    }
     window->saved_version = window->version;
+    return is_valid;
 }

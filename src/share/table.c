@@ -49,7 +49,7 @@ static struct share_version version_of(const share_state *state, struct wire_byt
     copy->length_bytes = (size_t)value.length;
     memcpy(copy->data, value.data, (size_t)value.length);
     return (struct share_version){copy, (uint64_t)state->raft_group_id, state->sequence,
-                                  state->leader_epoch};
+                                  state->leader_epoch, state->checkpoint_id != 0};
 }
 
 static void commit(struct share_table *table, struct share_entry *entry, struct share_version next)
@@ -132,22 +132,66 @@ void share_table_remove(struct share_entry *entry, struct wire_batch_writer *bat
     propose(entry, (struct share_version){0}, batch);
 }
 
+static struct wire_bytes view_of(const struct buf *buf)
+{
+    return (struct wire_bytes){buf->data, (int32_t)buf->length_bytes};
+}
+
+static struct share_version encode_version(const share_state *state)
+{
+    struct wire_writer writer;
+    wire_writer_init(&writer, 256);
+    share_state_encode(state, &writer);
+    struct share_version version = version_of(state, view_of(writer.buf));
+    wire_writer_free(&writer);
+    return version;
+}
+
 /* Returns the stored value with the term and the sequence of a load. */
 static struct share_version taken_over(struct share_table *table, struct share_version version,
                                        int32_t leader_epoch, int64_t sequence)
 {
     share_state state;
-    bool is_valid =
-        decode(table, &state,
-               (struct wire_bytes){version.value->data, (int32_t)version.value->length_bytes});
+    bool is_valid = decode(table, &state, view_of(version.value));
     ensure(is_valid);
-    state.leader_epoch = version.leader_epoch = leader_epoch;
-    state.sequence = version.sequence = sequence;
-    struct wire_writer writer;
-    wire_writer_init(&writer, version.value->length_bytes + 16);
-    share_state_encode(&state, &writer);
-    version.value = wire_writer_take(&writer);
-    return version;
+    state.leader_epoch = leader_epoch;
+    state.sequence = sequence;
+    return encode_version(&state);
+}
+
+/* Returns a reference to the value with its checkpoint. */
+static struct buf *joined(struct share_table *table, struct wire_bytes key,
+                          struct share_version version)
+{
+    share_state state;
+    struct buf *second_key = share_checkpoint_key(key);
+    const struct share_entry *entry = find(table, view_of(second_key));
+    buf_release(second_key);
+    if (entry == NULL || share_entry_newest(entry)->value == NULL ||
+        !decode(table, &state, view_of(version.value))) {
+        return buf_reference(version.value);
+    }
+    share_state_join(&state, view_of(share_entry_newest(entry)->value));
+    return encode_version(&state).value;
+}
+
+static void propose_checkpoint(struct share_table *table, struct wire_bytes key,
+                               struct share_version next, struct wire_batch_writer *batch)
+{
+    struct buf *second_key = share_checkpoint_key(key);
+    propose(find_or_make(table, view_of(second_key)), next, batch);
+    buf_release(second_key);
+}
+
+/* Proposes the checkpoint of a state, and returns the rest. */
+static struct share_version split(struct share_table *table, struct wire_bytes key,
+                                  share_state state, struct wire_batch_writer *batch)
+{
+    const share_state holder = {
+        .start_offset = -1, .raft_group_id = state.raft_group_id, .checkpoint = state.checkpoint};
+    propose_checkpoint(table, key, encode_version(&holder), batch);
+    state.checkpoint = (struct wire_bytes){0};
+    return encode_version(&state);
 }
 
 static bool is_fenced(const struct share_version *newest, const share_state *state)
@@ -178,15 +222,19 @@ enum wire_error share_table_store(struct share_table *table, enum share_store_ac
     if (!exists && action == SHARE_STORE_LOAD && table->bytes >= table->bytes_max) {
         return WIRE_ERROR_POLICY_VIOLATION;
     }
+    if (next.has_checkpoint && action != SHARE_STORE_LOAD && state.checkpoint_id == 0) {
+        propose_checkpoint(table, key, (struct share_version){0}, batch);
+    }
     if (action == SHARE_STORE_DELETE) {
         next = (struct share_version){0};
     } else if (action == SHARE_STORE_LOAD && exists) {
         next = taken_over(table, next, state.leader_epoch, state.sequence);
     } else {
-        next = version_of(&state, value);
+        next = state.checkpoint.length > 0 ? split(table, key, state, batch)
+                                           : version_of(&state, value);
     }
     if (action == SHARE_STORE_LOAD) {
-        *loaded = buf_reference(next.value);
+        *loaded = joined(table, key, next);
     }
     propose(find_or_make(table, key), next, batch);
     return WIRE_ERROR_NONE;
@@ -198,7 +246,8 @@ static bool apply_record(struct share_table *table, struct wire_bytes key, struc
 {
     share_key names;
     share_state state;
-    if (!share_key_decode(&names, key) || (value.length >= 0 && !decode(table, &state, value))) {
+    if ((!share_key_decode(&names, key) && !share_key_is_checkpoint(key)) ||
+        (value.length >= 0 && !decode(table, &state, value))) {
         return false;
     }
     struct share_entry *entry = find_or_make(table, key);

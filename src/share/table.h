@@ -7,7 +7,7 @@
  * loads by writing its term, which fences the leader before.
  *
  * Every change writes a record, even a repeated one.  So the commit of this record proves that the
- * table was current.
+ * table was current.  A checkpoint is an entry of its own, and changes in the batch of its state.
  *
  * Locality: the shard of the partition.
  */
@@ -31,6 +31,7 @@ struct share_version {
     uint64_t raft_group_id;
     int64_t sequence;
     int32_t leader_epoch;
+    bool has_checkpoint;
 };
 
 struct share_entry {
@@ -55,11 +56,10 @@ void share_table_init(struct share_table *table, size_t bytes_max);
 void share_table_clear(struct share_table *table);
 
 /* Adds the record of a change to the batch, which the leader then proposes.  A load gets a
- * reference to the value in *loaded.  Otherwise returns an error and adds nothing:
- *   FENCED_LEADER_EPOCH  a later change came first
- *   FENCED_STATE_EPOCH   a write has found the state deleted
- *   POLICY_VIOLATION     the table has no room for another state
- *   INVALID_REQUEST      key or value is malformed */
+ * reference to the value with its checkpoint in *loaded.  Otherwise returns an error and adds
+ * nothing: FENCED_LEADER_EPOCH  a later change came first FENCED_STATE_EPOCH   a write has found
+ * the state deleted POLICY_VIOLATION     the table has no room for another state INVALID_REQUEST
+ * key or value is malformed */
 enum wire_error share_table_store(struct share_table *table, enum share_store_action action,
                                   struct wire_bytes key, struct wire_bytes value,
                                   struct wire_batch_writer *batch, struct buf **loaded);

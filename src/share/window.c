@@ -5,26 +5,8 @@
  * Every change is one pass that copies the ranges into the spare array.  The pass splits and joins
  * them, so its time grows with the ranges and the acknowledgements, never with their product.
  */
-#include "share/window.h"
-
 #include "base/array.h"
-
-static const struct share_span everything = {0, INT64_MAX};
-
-static int64_t lower(int64_t left, int64_t right)
-{
-    return left < right ? left : right;
-}
-
-static int64_t length_of(const struct share_range *range)
-{
-    return range->end_offset - range->first_offset;
-}
-
-static void shorten(struct share_range *range, int64_t length)
-{
-    range->end_offset = range->first_offset + lower(length, length_of(range));
-}
+#include "share/window_pass.h"
 
 /* ---- The pass ---- */
 
@@ -33,52 +15,63 @@ static bool continues(const struct share_range *last, const struct share_range *
     return last->end_offset == next->first_offset && last->state == next->state &&
            last->delivery_count == next->delivery_count && last->owner == next->owner &&
            last->due_ms == next->due_ms && last->version == next->version &&
-           last->is_rejected == next->is_rejected;
+           last->is_rejected == next->is_rejected && last->member == next->member &&
+           last->key == next->key && next->key < SHARE_KEY_HASH_MIN;
 }
 
-static void append(struct share_window *window, struct share_range range)
+static void add_counts(struct share_counts *counts, const struct share_range *range)
+{
+    int64_t length = length_of(range);
+    counts->unfinished += length;
+    if (range->state == SHARE_ACQUIRED) {
+        counts->acquired += length;
+        counts->inherited += range->owner == 0 ? length : 0;
+    } else if (range->state == SHARE_ARCHIVING) {
+        counts->archiving += length;
+        counts->postponed += range->due_ms != 0 ? length : 0;
+    } else if (range->delivery_count > 0) {
+        counts->retrying += length;
+        counts->backing_off += range->due_ms != 0 ? length : 0;
+    }
+}
+
+void window_append(struct share_window *window, const struct share_range *range)
 {
     struct share_ranges *ranges = &window->ranges;
-    int64_t length = length_of(&range);
-    if (length <= 0) {
-        return;
-    }
-    range.version = range.version > window->saved_version ? range.version : 0;
-    if (range.state == SHARE_AVAILABLE && range.due_ms <= window->now_ms) {
-        range.due_ms = 0;
-    }
-    window->due_ms = range.due_ms != 0 ? lower(window->due_ms, range.due_ms) : window->due_ms;
-    window->counts.unfinished += length;
-    window->counts.acquired += range.state == SHARE_ACQUIRED ? length : 0;
-    window->counts.archiving += range.state == SHARE_ARCHIVING ? length : 0;
-    window->counts.retrying +=
-        range.state == SHARE_AVAILABLE && range.delivery_count > 0 ? length : 0;
-    if (ranges->count > 0 && continues(&ranges->at[ranges->count - 1], &range)) {
-        ranges->at[ranges->count - 1].end_offset = range.end_offset;
+    if (length_of(range) <= 0) {
         return;
     }
     array_reserve(ranges->at, ranges->capacity, ranges->count + 1);
-    ranges->at[ranges->count++] = range;
+    struct share_range *next = &ranges->at[ranges->count];
+    *next = *range;
+    next->version = next->version > window->saved_version ? next->version : 0;
+    if (next->state != SHARE_ACQUIRED && next->due_ms <= window->now_ms) {
+        next->due_ms = 0;
+    }
+    window->due_ms = next->due_ms != 0 ? lower(window->due_ms, next->due_ms) : window->due_ms;
+    add_counts(&window->counts, next);
+    if (ranges->count > 0 && continues(next - 1, next)) {
+        next[-1].end_offset = next->end_offset;
+    } else {
+        ranges->count++;
+    }
 }
 
-static void clear(struct share_window *window)
-{
-    window->ranges.count = 0;
-    window->counts = (struct share_counts){0};
-    window->due_ms = INT64_MAX;
-}
-
-/* Changes the first records of a range, to which it shortens the range.  The rest comes next.
- * Returns false when these records are finished. */
-typedef bool (*range_change)(struct share_window *window, struct share_range *range, void *context);
-
-static void rewrite(struct share_window *window, struct share_span span, range_change change,
-                    void *context)
+struct share_ranges window_begin_pass(struct share_window *window)
 {
     struct share_ranges before = window->ranges;
     window->ranges = window->spare;
     window->spare = before;
-    clear(window);
+    window->ranges.count = 0;
+    window->counts = (struct share_counts){0};
+    window->due_ms = INT64_MAX;
+    return before;
+}
+
+void window_rewrite(struct share_window *window, struct share_span span, range_change change,
+                    void *context)
+{
+    struct share_ranges before = window_begin_pass(window);
     for (uint32_t i = 0; i < before.count; i++) {
         for (struct share_range rest = before.at[i]; length_of(&rest) > 0;) {
             struct share_range piece = rest;
@@ -92,38 +85,65 @@ static void rewrite(struct share_window *window, struct share_span span, range_c
             ensure(length_of(&piece) > 0);
             rest.first_offset = piece.end_offset;
             if (is_kept) {
-                append(window, piece);
-            } else {
-                window->version++;
+                window_append(window, &piece);
             }
         }
     }
+    window_mark_order(window);
+}
+
+/* Returns false, for a range_change. */
+static bool finish(struct share_window *window, int64_t count, enum share_outcome outcome)
+{
+    window->outcomes.of[outcome] += lower(count, INT64_MAX - window->outcomes.of[outcome]);
+    window->totals.outcomes.of[outcome] += count;
+    window->version++;
+    return false;
 }
 
 /* ---- Failed attempts ---- */
 
-static int64_t backoff_end_ms(const struct share_window *window, int16_t delivery_count)
+int64_t window_backoff_ms(const struct share_rules *rules, int16_t delivery_count)
 {
-    const struct share_rules *rules = &window->rules;
     if (delivery_count == 0) {
         return 0;
     }
     int64_t doubled_ms = (int64_t)rules->backoff_ms << lower(delivery_count - 1, 31);
     int32_t max_ms =
         rules->backoff_max_ms > rules->backoff_ms ? rules->backoff_max_ms : rules->backoff_ms;
-    return window->now_ms + lower(doubled_ms, max_ms);
+    return lower(doubled_ms, max_ms);
+}
+
+static int64_t backoff_end_ms(const struct share_window *window, int16_t delivery_count)
+{
+    return window->now_ms + window_backoff_ms(&window->rules, delivery_count);
+}
+
+static bool is_inherited(const struct share_range *range)
+{
+    return range->state == SHARE_ACQUIRED && range->owner == 0;
+}
+
+/* The member may never have got the records, so the attempt does not count. */
+static bool end_inherited_lock(struct share_window *window, struct share_range *range)
+{
+    range->state = SHARE_AVAILABLE;
+    range->member = 0;
+    range->due_ms = 0;
+    range->delivery_count--;
+    window->version++;
+    return true;
 }
 
 static bool fail(struct share_window *window, struct share_range *range, bool is_rejected)
 {
     bool is_dead = is_rejected || range->delivery_count >= window->rules.delivery_count_limit;
     if (is_dead && !window->rules.has_dead_letters) {
-        window->totals.dropped += length_of(range);
-        return false;
+        return finish(window, length_of(range), SHARE_DROPPED_ATTEMPTS);
     }
     range->state = is_dead ? SHARE_ARCHIVING : SHARE_AVAILABLE;
     range->is_rejected = is_rejected;
-    range->owner = 0;
+    range->member = range->owner = 0;
     range->due_ms = is_dead ? 0 : backoff_end_ms(window, range->delivery_count);
     range->version = ++window->version;
     return true;
@@ -136,15 +156,16 @@ static bool expire(struct share_window *window, struct share_range *range, void 
         return true;
     }
     window->totals.timed_out += length_of(range);
-    return fail(window, range, false);
+    return is_inherited(range) ? end_inherited_lock(window, range) : fail(window, range, false);
 }
 
 void share_window_set_time(struct share_window *window, int64_t now_ms)
 {
     window->now_ms = now_ms;
-    if (now_ms >= window->due_ms) {
-        rewrite(window, everything, expire, NULL);
+    if (now_ms >= window->due_ms || window->order.is_marked != window->rules.orders_keys) {
+        window_rewrite(window, WINDOW_EVERYTHING, expire, NULL);
     }
+    window_defer_and_recall(window);
 }
 
 static bool release(struct share_window *window, struct share_range *range, void *owner)
@@ -159,7 +180,27 @@ static bool release(struct share_window *window, struct share_range *range, void
 void share_window_release(struct share_window *window, uint64_t owner)
 {
     require(owner != 0);
-    rewrite(window, everything, release, &owner);
+    window_rewrite(window, WINDOW_EVERYTHING, release, &owner);
+}
+
+struct members {
+    const uint64_t *at;
+    size_t count;
+};
+
+static bool keep_member(struct share_window *window, struct share_range *range, void *context)
+{
+    const struct members *members = context;
+    bool stays = !is_inherited(range);
+    for (size_t i = 0; !stays && i < members->count; i++) {
+        stays = members->at[i] == range->member;
+    }
+    return stays || end_inherited_lock(window, range);
+}
+
+void share_window_keep_members(struct share_window *window, const uint64_t *members, size_t count)
+{
+    window_rewrite(window, WINDOW_EVERYTHING, keep_member, &(struct members){members, count});
 }
 
 /* ---- The ends ---- */
@@ -168,22 +209,28 @@ void share_window_free(struct share_window *window)
 {
     memory_free(window->ranges.at);
     memory_free(window->spare.at);
+    share_deferred_clear(&window->deferred);
 }
 
 void share_window_reset(struct share_window *window, int64_t start_offset)
 {
     require(start_offset >= 0);
-    clear(window);
+    (void)window_begin_pass(window);
+    share_deferred_clear(&window->deferred);
+    window->order = (struct share_order){.unread_offset = -1};
+    window->outcomes = (struct share_outcomes){0};
     window->end_offset = start_offset;
     window->version++;
 }
 
 void share_window_restore(struct share_window *window, struct share_range range)
 {
-    require(range.first_offset >= window->end_offset && range.state != SHARE_ACQUIRED);
-    range.due_ms =
-        range.state == SHARE_AVAILABLE ? backoff_end_ms(window, range.delivery_count) : 0;
-    append(window, range);
+    require(range.first_offset >= window->end_offset && range.owner == 0);
+    range.due_ms = range.state == SHARE_AVAILABLE  ? backoff_end_ms(window, range.delivery_count)
+                   : range.state == SHARE_ACQUIRED ? window->now_ms + window->rules.lock_ms
+                                                   : 0;
+    window_append(window, &range);
+    window->order.is_marked = false;
     window->end_offset = range.end_offset;
 }
 
@@ -201,17 +248,19 @@ void share_window_follow_start(struct share_window *window, int64_t log_start_of
         return;
     }
     int64_t lag = share_window_lag(window, log_start_offset);
-    rewrite(window, (struct share_span){0, log_start_offset}, forget, NULL);
+    window_rewrite(window, (struct share_span){0, log_start_offset}, forget, NULL);
+    share_deferred_keep(&window->deferred, log_start_offset, INT64_MAX);
     if (window->end_offset < log_start_offset) {
-        share_window_reset(window, log_start_offset);
+        window->end_offset = log_start_offset;
     }
-    window->totals.overtaken += lag - window->counts.unfinished;
+    (void)finish(window, lag - share_window_lag(window, log_start_offset), SHARE_DROPPED_RETENTION);
 }
 
 void share_window_truncate(struct share_window *window, int64_t end_offset)
 {
     if (window->end_offset > end_offset) {
-        rewrite(window, (struct share_span){end_offset, INT64_MAX}, forget, NULL);
+        window_rewrite(window, (struct share_span){end_offset, INT64_MAX}, forget, NULL);
+        share_deferred_keep(&window->deferred, 0, end_offset);
         window->end_offset = end_offset;
         window->version++;
     }
@@ -219,20 +268,31 @@ void share_window_truncate(struct share_window *window, int64_t end_offset)
 
 int64_t share_window_start_offset(const struct share_window *window)
 {
-    return window->ranges.count > 0 ? window->ranges.at[0].first_offset : window->end_offset;
+    return lower(window->ranges.count > 0 ? window->ranges.at[0].first_offset : window->end_offset,
+                 share_deferred_lowest_offset(&window->deferred));
 }
 
 int64_t share_window_lag(const struct share_window *window, int64_t high_watermark)
 {
-    return window->counts.unfinished + (high_watermark - lower(high_watermark, window->end_offset));
+    return window->counts.unfinished + window->deferred.count +
+           (high_watermark - lower(high_watermark, window->end_offset));
 }
 
 /* ---- Acquiring ---- */
 
-static bool may_acquire(const struct share_window *window, const struct share_range *range)
+static bool may_acquire(const struct share_window *window, const struct share_range *range,
+                        uint64_t member)
 {
-    return range->state == SHARE_AVAILABLE && range->due_ms <= window->now_ms &&
-           range->version <= window->saved_version;
+    if (range->state != SHARE_AVAILABLE) {
+        return is_inherited(range) && range->member == member;
+    }
+    return range->due_ms <= window->now_ms && range->version <= window->saved_version &&
+           (range->is_next || !window->rules.orders_keys);
+}
+
+static int32_t failed_attempts(const struct share_range *range)
+{
+    return range->delivery_count - (range->state == SHARE_ACQUIRED);
 }
 
 /* Returns how many records of a range go out without any others, or 0 for an ordinary range.  A
@@ -242,33 +302,51 @@ static int64_t isolated_length(const struct share_window *window, const struct s
 {
     int32_t limit = window->rules.delivery_count_limit;
     int32_t threshold = limit > 3 ? (limit + 1) / 2 : 2;
-    if (range->delivery_count < threshold) {
+    int32_t attempts = failed_attempts(range);
+    if (attempts < threshold) {
         return 0;
     }
-    int64_t length = length_of(range) >> lower(range->delivery_count - threshold + 1, 31);
-    return range->delivery_count + 1 >= limit || length == 0 ? 1 : length;
+    int64_t length = length_of(range) >> lower(attempts - threshold + 1, 31);
+    return attempts + 1 >= limit || length == 0 ? 1 : length;
 }
 
-static int64_t room_of(const struct share_window *window)
+int64_t share_window_room(const struct share_window *window)
 {
-    return lower(window->rules.unfinished_max, SHARE_UNFINISHED_MAX) - window->counts.unfinished;
+    const struct share_rules *rules = &window->rules;
+    int64_t exempt =
+        (rules->stores_locks ? lower(window->counts.archiving, SHARE_LETTERS_MAX) : 0) +
+        (rules->orders_keys ? window->counts.backing_off : 0);
+    return lower(rules->unfinished_max + exempt, SHARE_UNFINISHED_MAX) - window->counts.unfinished;
 }
 
-struct share_span share_window_offer(const struct share_window *window, int64_t visible_end,
-                                     int64_t records_max, int64_t gap_max)
+/* With the order of keys, records enter the window by share_window_set_keys() alone. */
+static struct share_range fresh_range(const struct share_window *window, int64_t end_offset)
 {
-    struct share_range fresh = {.first_offset = window->end_offset, .end_offset = visible_end};
+    struct share_range fresh = {.first_offset = window->end_offset, .end_offset = end_offset};
+    if (window->rules.orders_keys) {
+        fresh.end_offset = lower(end_offset, window->order.empty_end_offset);
+        fresh.key = SHARE_KEY_NONE;
+        fresh.is_next = true;
+    }
+    return fresh;
+}
+
+struct share_span share_window_offer(const struct share_window *window, uint64_t member,
+                                     int64_t visible_end, int64_t records_max, int64_t gap_max)
+{
+    const struct share_range fresh = fresh_range(window, visible_end);
     struct share_span span = {0};
     for (uint32_t i = 0; i <= window->ranges.count && records_max > 0; i++) {
         bool is_fresh = i == window->ranges.count;
-        struct share_range range = is_fresh ? fresh : window->ranges.at[i];
-        if (!may_acquire(window, &range)) {
+        const struct share_range *next = is_fresh ? &fresh : &window->ranges.at[i];
+        if (!may_acquire(window, next, member)) {
             continue;
         }
+        struct share_range range = *next;
         int64_t isolated = isolated_length(window, &range);
         range.end_offset = lower(range.end_offset, visible_end);
         int64_t length = lower(length_of(&range), records_max);
-        length = is_fresh ? lower(length, room_of(window)) : length;
+        length = is_fresh ? lower(length, share_window_room(window)) : length;
         bool is_first = span.end_offset == 0;
         if (length <= 0 ||
             (!is_first && (isolated > 0 || range.first_offset - span.end_offset > gap_max))) {
@@ -307,17 +385,19 @@ static void lock(struct share_window *window, struct share_claim *claim, struct 
     window->totals.delivered += length_of(range);
     window->totals.redelivered += range->delivery_count > 0 ? length_of(range) : 0;
     claim->records_left -= length_of(range);
+    window->version += window->rules.stores_locks;
+    range->delivery_count = (int16_t)lower(failed_attempts(range) + 1, INT16_MAX);
     range->state = SHARE_ACQUIRED;
-    range->owner = claim->owner;
+    range->member = claim->holder.member;
+    range->owner = claim->holder.owner;
     range->due_ms = window->now_ms + window->rules.lock_ms;
-    range->delivery_count = (int16_t)lower(range->delivery_count + 1, INT16_MAX);
     note_acquired(claim, range);
 }
 
 static bool acquire(struct share_window *window, struct share_range *range, void *context)
 {
     struct share_claim *claim = context;
-    if (is_satisfied(claim) || !may_acquire(window, range)) {
+    if (is_satisfied(claim) || !may_acquire(window, range, claim->holder.member)) {
         return true;
     }
     int64_t isolated = isolated_length(window, range);
@@ -332,39 +412,50 @@ static bool acquire(struct share_window *window, struct share_range *range, void
 void share_window_acquire(struct share_window *window, struct share_claim *claim,
                           struct share_span batches)
 {
-    require(claim->owner != 0);
+    require(claim->holder.member != 0 && claim->holder.owner != 0);
     if (batches.first_offset < window->end_offset) {
-        rewrite(window, batches, acquire, claim);
+        window_rewrite(window, batches, acquire, claim);
     }
-    struct share_range fresh = {.first_offset = window->end_offset,
-                                .end_offset = batches.end_offset};
+    struct share_range fresh = fresh_range(window, batches.end_offset);
     if (is_satisfied(claim) || batches.first_offset > window->end_offset ||
-        length_of(&fresh) <= 0 || room_of(window) <= 0) {
+        length_of(&fresh) <= 0 || share_window_room(window) <= 0) {
         return;
     }
-    shorten(&fresh,
-            claim->is_exact ? room_of(window) : SHARE_UNFINISHED_MAX - window->counts.unfinished);
+    shorten(&fresh, claim->is_exact ? share_window_room(window)
+                                    : SHARE_UNFINISHED_MAX - window->counts.unfinished);
     lock(window, claim, &fresh);
-    append(window, fresh);
+    window_append(window, &fresh);
     window->end_offset = fresh.end_offset;
 }
 
-static bool skip(struct share_window *window, struct share_range *range, void *context)
+static bool skip(struct share_window *window, struct share_range *range, void *outcome)
 {
-    (void)window;
-    (void)context;
-    return range->state != SHARE_AVAILABLE;
+    return (range->state != SHARE_AVAILABLE && !is_inherited(range)) ||
+           finish(window, length_of(range), *(enum share_outcome *)outcome);
 }
 
-void share_window_skip(struct share_window *window, struct share_span batches)
+void share_window_skip(struct share_window *window, struct share_span batches,
+                       enum share_outcome outcome)
 {
     if (batches.first_offset < window->end_offset) {
-        rewrite(window, batches, skip, NULL);
+        window_rewrite(window, batches, skip, &outcome);
     }
     if (batches.first_offset <= window->end_offset && window->end_offset < batches.end_offset) {
+        (void)finish(window, batches.end_offset - window->end_offset, outcome);
         window->end_offset = batches.end_offset;
-        window->version++;
     }
+}
+
+static bool disown(struct share_window *window, struct share_range *range, void *owner)
+{
+    (void)window;
+    range->owner = range->owner != *(const uint64_t *)owner ? range->owner : 0;
+    return true;
+}
+
+void share_window_disown(struct share_window *window, uint64_t owner, struct share_span span)
+{
+    window_rewrite(window, span, disown, &owner);
 }
 
 /* ---- Acknowledging ---- */
@@ -389,7 +480,12 @@ int share_acknowledgements_check(const struct share_acknowledgement *list, int32
     return highest;
 }
 
-static bool holds_all(const struct share_window *window, uint64_t owner,
+static bool holds(struct share_holder holder, const struct share_range *range)
+{
+    return range->member == holder.member && (range->owner == holder.owner || is_inherited(range));
+}
+
+static bool holds_all(const struct share_window *window, struct share_holder holder,
                       const struct share_acknowledgement *list, int32_t count)
 {
     int64_t start_offset = share_window_start_offset(window);
@@ -401,7 +497,7 @@ static bool holds_all(const struct share_window *window, uint64_t owner,
                 place++;
             }
             if (place == window->ranges.count || window->ranges.at[place].first_offset > offset ||
-                window->ranges.at[place].owner != owner) {
+                !holds(holder, &window->ranges.at[place])) {
                 return false;
             }
             offset = window->ranges.at[place].end_offset;
@@ -439,8 +535,7 @@ static bool acknowledge(struct share_window *window, struct share_range *range, 
     }
     switch (first_type(*cursor, range)) {
     case SHARE_ACCEPT:
-        window->totals.accepted += length_of(range);
-        return false;
+        return finish(window, length_of(range), SHARE_ACCEPTED);
     case SHARE_RELEASE:
         window->totals.released += length_of(range);
         return fail(window, range, false);
@@ -451,39 +546,73 @@ static bool acknowledge(struct share_window *window, struct share_range *range, 
         range->due_ms = window->now_ms + window->rules.lock_ms;
         return true;
     default:
-        return false;
+        return finish(window, length_of(range), SHARE_DROPPED_COMPACTION);
     }
 }
 
-enum wire_error share_window_acknowledge(struct share_window *window, uint64_t owner,
+enum wire_error share_window_acknowledge(struct share_window *window, struct share_holder holder,
                                          const struct share_acknowledgement *list, int32_t count)
 {
-    require(owner != 0 && count > 0);
+    require(holder.member != 0 && count > 0);
     if (list[count - 1].last_offset >= window->end_offset) {
         return WIRE_ERROR_INVALID_REQUEST;
     }
-    if (!holds_all(window, owner, list, count)) {
+    if (!holds_all(window, holder, list, count)) {
         return WIRE_ERROR_INVALID_RECORD_STATE;
     }
     struct share_span span = {list[0].first_offset, list[count - 1].last_offset + 1};
-    rewrite(window, span, acknowledge, &list);
+    window_rewrite(window, span, acknowledge, &list);
     return WIRE_ERROR_NONE;
 }
 
 /* ---- Dead letters ---- */
 
-bool share_range_is_dead(const struct share_window *window, const struct share_range *range)
+static bool needs_letter(const struct share_window *window, const struct share_range *range)
 {
-    return range->state == SHARE_ARCHIVING && range->version <= window->saved_version;
+    return range->state == SHARE_ARCHIVING && range->version <= window->saved_version &&
+           range->due_ms == 0;
 }
 
+uint32_t share_window_list_letters(const struct share_window *window, int64_t from_offset,
+                                   struct share_letter letters[SHARE_LETTERS_MAX])
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < window->ranges.count; i++) {
+        const struct share_range *range = &window->ranges.at[i];
+        int64_t offset = range->first_offset > from_offset ? range->first_offset : from_offset;
+        for (;
+             needs_letter(window, range) && offset < range->end_offset && count < SHARE_LETTERS_MAX;
+             offset++) {
+            letters[count++] = (struct share_letter){.offset = offset,
+                                                     .delivery_count = range->delivery_count,
+                                                     .is_rejected = range->is_rejected};
+        }
+    }
+    return count;
+}
+
+/* The pass ends with the last letter, so the cursor never runs past it. */
 static bool archive(struct share_window *window, struct share_range *range, void *context)
 {
-    (void)context;
-    return !share_range_is_dead(window, range);
+    const struct share_letter **cursor = context;
+    while ((*cursor)->offset < range->first_offset) {
+        ++*cursor;
+    }
+    if (range->first_offset < (*cursor)->offset) {
+        range->end_offset = lower(range->end_offset, (*cursor)->offset);
+        return true;
+    }
+    ensure(needs_letter(window, range));
+    shorten(range, 1);
+    range->due_ms = window->now_ms + WINDOW_POSTPONED_MS;
+    return (*cursor)->is_postponed || finish(window, 1, (*cursor)->outcome);
 }
 
-void share_window_archive(struct share_window *window, struct share_span span)
+void share_window_archive(struct share_window *window, const struct share_letter *letters,
+                          uint32_t count)
 {
-    rewrite(window, span, archive, NULL);
+    if (count > 0) {
+        struct share_span span = {letters[0].offset, letters[count - 1].offset + 1};
+        window_rewrite(window, span, archive, &letters);
+    }
 }

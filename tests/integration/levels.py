@@ -5,7 +5,7 @@ from cluster import wait_for
 from messages import Client
 
 FEATURE = "flotilla.version"
-NEWEST = 11
+NEWEST = 12
 
 
 def level_of(broker):

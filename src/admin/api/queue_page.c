@@ -228,8 +228,9 @@ static bool write_offsets(struct coordinator_part *part, struct wire_writer *wri
         groups[i] = (struct describe_share_group_offsets_request_group){part->ids[i], NULL, -1};
     }
     describe_share_group_offsets_request_encode(
-        &(struct describe_share_group_offsets_request){groups, part->count, true}, DESCRIBE_VERSION,
-        writer);
+        &(struct describe_share_group_offsets_request){
+            .groups = groups, .groups_count = part->count, .with_progress = true},
+        DESCRIBE_VERSION, writer);
     return part->count > 0;
 }
 

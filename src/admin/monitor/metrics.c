@@ -395,6 +395,8 @@ static const struct metric_row rows[] = {
            "dead-letter topic, or deleted from the log first."),
     BROKER("flotilla_share_dropped_records_total", "reason=\"deleted\"", "counter", share.overtaken,
            ""),
+    BROKER("flotilla_share_dropped_records_total", "reason=\"compacted\"", "counter",
+           share.compacted, ""),
     BROKER("flotilla_share_state_writes_total", "", "counter", share.state_writes,
            "Writes of this broker's leaders to __share_group_state."),
     BROKER("flotilla_delayed_records", "", "gauge", delay.waiting,

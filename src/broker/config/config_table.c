@@ -299,7 +299,7 @@ static const struct config_row rows[] = {
     UINT("group_share_min_record_lock_duration_ms", share_lock.min_ms, "15000", 1, INT32_MAX,
          "group.share.min.record.lock.duration.ms",
          "Lowest share.record.lock.duration.ms that a group's config may set."),
-    UINT("group_share_max_record_lock_duration_ms", share_lock.max_ms, "60000", 1, INT32_MAX,
+    UINT("group_share_max_record_lock_duration_ms", share_lock.max_ms, "43200000", 1, INT32_MAX,
          "group.share.max.record.lock.duration.ms",
          "Highest share.record.lock.duration.ms that a group's config may set."),
     UINT("group_share_delivery_count_limit", share_deliveries.fallback, "5", 1, INT16_MAX,

@@ -51,6 +51,7 @@ void connection_accept_peer(struct broker_shard *shard, struct io_stream *stream
 struct connection_attachment {
     struct list_node node;
     void (*closed)(struct connection_attachment *attachment); /* the node is removed already */
+    uint32_t idle_ms_min;                                     /* raises connection_idle_ms */
 };
 
 struct list *connection_attachments(struct connection *connection);

@@ -142,7 +142,13 @@ static uint64_t check_silence(struct connection *connection, uint64_t now_ns)
     uint64_t since_ns = connection->active_ns > connection->muted_until_ns
                             ? connection->active_ns
                             : connection->muted_until_ns;
-    uint64_t deadline_ns = since_ns + connection->shard->config->connection_idle_ms * 1000000ull;
+    uint64_t idle_ms = connection->shard->config->connection_idle_ms;
+    list_for_each(&connection->attachments, node)
+    {
+        uint64_t min_ms = container_of(node, struct connection_attachment, node)->idle_ms_min;
+        idle_ms = min_ms > idle_ms ? min_ms : idle_ms;
+    }
+    uint64_t deadline_ns = since_ns + idle_ms * 1000000ull;
     if (now_ns >= deadline_ns) {
         connection_close_now(connection);
     }

@@ -18,6 +18,7 @@
 #include "broker/state/data_age.h"
 #include "consumer/consumer.h"
 #include "consumer/doubt.h"
+#include "consumer/share/share.h"
 #include "replica/frame.h"
 
 #include <stdio.h>
@@ -46,6 +47,7 @@ struct group_coordinator {
     int64_t expire_ms;             /* time of the next search for expired offsets */
     int64_t forget_topics_ms;      /* time of the next search for commits of deleted topics */
     int64_t count_ms;              /* time of the next count for the metrics */
+    uint64_t topic_changes;        /* the count that share groups have followed */
     uint64_t topic_deletions;      /* the shard's count at this coordinator's last search */
     int64_t age_lead_ms;           /* the shard's at the last search for expired offsets */
     struct consumer_stats counted; /* this coordinator's part of the shard's counters */
@@ -161,6 +163,11 @@ static void tick(void *state)
     coordinator->tick_ms = coordinator->now_ms + TICK_MS;
     metadata_proof_advance(&coordinator->proof, coordinator->shard, coordinator->table);
     set_doubt(coordinator);
+    if (coordinator->topic_changes != coordinator->shard->topic_changes &&
+        metadata_proof_holds(&coordinator->proof, coordinator->shard)) {
+        coordinator->topic_changes = coordinator->shard->topic_changes;
+        share_follow_topics(coordinator->table);
+    }
     consumer_table_tick(coordinator->table);
     forget_if_due(coordinator);
     if (coordinator->now_ms >= coordinator->count_ms) {
@@ -206,6 +213,7 @@ static void lead(void *state, uint64_t term)
     if (stats.offsets <= PROVE_AT_ONCE_OFFSETS_MAX) {
         metadata_proof_advance(&coordinator->proof, coordinator->shard, coordinator->table);
     }
+    coordinator->topic_changes = UINT64_MAX;
     coordinator->expire_ms = coordinator->now_ms + EXPIRE_MS;
     coordinator->forget_topics_ms = coordinator->now_ms + FORGET_TOPICS_MS;
     coordinator->tick_ms = coordinator->now_ms + TICK_MS;

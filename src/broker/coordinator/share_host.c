@@ -5,6 +5,7 @@
 #include "broker/coordinator/share_host.h"
 
 #include "base/memory.h"
+#include "broker/coordinator/coordinator.h"
 #include "broker/coordinator/share_offset_calls.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
@@ -28,6 +29,31 @@ const char *share_host_explain(enum wire_error error)
         return "The share group has members: stop them first.";
     }
     return error == WIRE_ERROR_GROUP_ID_NOT_FOUND ? "No share group has this id." : NULL;
+}
+
+/* ---- Members ---- */
+
+static void add_member(struct wire_string member_id, void *members)
+{
+    share_members_add(members, member_id);
+}
+
+void share_host_list_members(struct broker_shard *shard, const struct share_message *message)
+{
+    struct coordinator *runtime =
+        coordinator_find(shard, INTERNAL_TOPIC_OFFSETS, (uint64_t)message->body.raft_group_id);
+    struct wire_writer members;
+    wire_writer_init(&members, 256);
+    bool is_known = runtime != NULL && coordinator_leads(runtime) &&
+                    share_walk_members(coordinator_enter(runtime), message->body.group_id,
+                                       add_member, &members);
+    const struct tell_shares_request answer = {
+        .kind = SHARE_MESSAGE_ANSWER,
+        .call_id = message->body.call_id,
+        .error_code = is_known ? WIRE_ERROR_NONE : WIRE_ERROR_GROUP_ID_NOT_FOUND,
+        .value = {members.buf->data, (int32_t)members.buf->length_bytes}};
+    share_message_send(shard, message->from_broker_id, &answer);
+    wire_writer_free(&members);
 }
 
 /* ---- Tasks ---- */
@@ -61,6 +87,7 @@ static void start_task(void *owner, struct share_task *task)
     work->task = task;
     for (size_t i = 0; i < count; i++) {
         work->items[i].call.action = task->deletes ? SHARE_OFFSET_DELETE : SHARE_OFFSET_INITIALIZE;
+        work->items[i].call.is_added = task->partitions[i].is_added && !task->deletes;
         work->items[i].topic_id = task->topic_id;
         work->items[i].partition = task->partitions[i].index;
     }

@@ -11,6 +11,7 @@
 
 struct broker_shard;
 struct consumer_table;
+struct share_message;
 
 void share_host_attach(struct broker_shard *shard, struct consumer_table *table);
 
@@ -19,5 +20,7 @@ void share_host_attach(struct broker_shard *shard, struct consumer_table *table)
 enum wire_error share_host_check_feature(const struct broker_shard *shard);
 /* Returns what a client should know about the error of a request about a share group, or NULL. */
 const char *share_host_explain(enum wire_error error);
+/* Answers SHARE_MESSAGE_MEMBERS. */
+void share_host_list_members(struct broker_shard *shard, const struct share_message *message);
 
 #endif

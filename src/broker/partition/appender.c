@@ -38,7 +38,7 @@ static void producer_id_taken(struct producer_id_wait *wait, int64_t producer_id
     struct append *append = container_of(wait, struct append, wait);
     if (producer_id >= 0) {
         append->has_loan = true;
-        take_producer(append, (struct append_producer){producer_id, 0});
+        take_producer(append, (struct append_producer){producer_id, 1});
     }
 }
 
@@ -111,7 +111,7 @@ static bool lacks_key(const struct buf *buf)
     struct wire_batch batch;
     struct wire_record record = {0};
     (void)wire_batch_read(&batch, buf->data, buf->length_bytes);
-    struct wire_record_reader *reader = wire_record_reader_open(&batch, 0);
+    struct wire_record_reader *reader = wire_record_reader_open(&batch, SIZE_MAX);
     while (record.key.length >= 0 && wire_record_reader_next(reader, &record)) {
     }
     wire_record_reader_close(reader);

@@ -20,6 +20,7 @@
 #include "broker/route/leader_call.h"
 #include "broker/state/broker_hooks.h"
 #include "cluster/topic_rules.h"
+#include "wire/batch.h"
 
 struct append_producer {
     int64_t id;
@@ -53,6 +54,14 @@ void append_start(struct broker_shard *shard, struct append *append);
 /* Ends an append without done; the batch may still be committed.  Harmless for an append that is
  * zeroed or has ended.  Every append must have ended before the shard's services are freed. */
 void append_cancel(struct append *append);
+
+/* Returns true for every batch of an append.  A client writes such a batch only right after it has
+ * raised its epoch. */
+static inline bool append_may_have_written(const struct wire_batch *batch)
+{
+    return batch->producer_epoch > 0 && batch->base_sequence == 0 &&
+           !wire_batch_is_transactional(batch);
+}
 
 /* Serves the body of an AppendBatch, whose batch the log stamps.  Returns false and does nothing
  * when the body is invalid. */

@@ -5,7 +5,8 @@
  *
  * A round reads records whose state ARCHIVING is saved, appends one batch with acks=all, and then
  * finishes them.  A new leader repeats the last round, so a letter may come twice; its headers name
- * the record.  While the topic refuses, the records stay unfinished.
+ * the record.  While the topic refuses, the records stay unfinished.  A record that cannot have a
+ * letter now lets the others pass.
  *
  * Locality: the shard of the partition.
  */
@@ -15,71 +16,65 @@
 #include "broker/partition/partition.h"
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_shard.h"
+#include "delay/due.h"
+#include "share/letter.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
-/* As in Kafka, the prefix and a config of the topic stand in for the permission to write. */
-#define TOPIC_PREFIX "dlq."
-#define TOPIC_CONSENT "errors.deadletterqueue.group.enable"
-#define HEADER_PREFIX "__dlq.errors."
 /* Above the bytes that a letter adds to its record, but for the group's id. */
 #define ADDED_BYTES 1024
-#define ROUND_RANGES_MAX 256
 #define ROUND_BYTES (1 << 20)
+/* Bounds the compression on the shard.  A larger copy needs a topic that takes it uncompressed. */
+#define COPY_BYTES_MAX (16 << 20)
 #define RETRY_MS 1000
-#define OVERDUE_NS (30 * NS_PER_SECOND)
+#define OVERDUE_NS (10 * NS_PER_SECOND)
 
 struct dead_letters {
     struct share_partition *share;
     struct record_read read;
     struct append append;
     struct wire_batch_writer batch;
+    struct wire_writer headers;
+    enum wire_compression compression; /* of the last compressed record */
     bool is_reading;
     bool is_cancelled; /* while it reads */
     bool copies_records;
-    size_t bytes_max;    /* of a batch in the topic */
-    int64_t next_offset; /* the ranges have their letters up to here */
-    int64_t letter_count;
-    uint32_t range_count;
-    uint32_t place; /* in ranges */
-    struct share_range ranges[ROUND_RANGES_MAX];
+    bool needs_keys;
+    bool delays;
+    size_t bytes_max; /* of a batch in the topic; a single letter may exceed it */
+    uint32_t count;
+    uint32_t place; /* the letters before have their outcomes */
+    struct share_letter letters[];
 };
 
-static void warn(const struct share_partition *share, const char *reason)
+static void report(struct share_partition *share, enum share_obstacle obstacle, const char *detail)
 {
-    struct broker_shard *shard = share->shard;
-    const struct partition_spec *spec = partition_spec_of(share->partition);
-    struct wire_string topic = share_configs_of(shard, share->group->id).dead_letter_topic;
-    struct wire_string id = share->group->id;
-    uint64_t source = line_limit_source(LINE_LIMIT_SOURCE, id.data, (size_t)id.length);
-    uint64_t missed = 0;
-    if (line_limit_allows_source(&shard->shares->lines, io_now_ns(shard->loop), source, &missed)) {
+    const char *text = share_obstacle_text((int)obstacle);
+    share->dead_letters_obstacle = obstacle;
+    if (share_may_log(share, text)) {
+        const struct partition_spec *spec = partition_spec_of(share->partition);
+        struct wire_string id = share->group->id;
+        struct wire_string topic = share_configs_of(share->shard, id).dead_letter_topic;
         trace_warn("dead letters of partition %s-%" PRIu32 " wait, because topic %.*s does not "
                    "take them: %s; share group %.*s",
-                   spec->topic, spec->partition, topic.length, topic.data, reason, id.length,
+                   spec->topic, spec->partition, topic.length, topic.data, detail, id.length,
                    id.data);
     }
 }
 
-/* reason NULL: the round has succeeded. */
-static void end_round(struct dead_letters *round, const char *reason)
+static void pause_rounds(struct share_partition *share)
+{
+    share->dead_letters_retry_ms = share->window.now_ms + RETRY_MS;
+}
+
+/* Gives the letters up to round->place their outcomes. */
+static void end_round(struct dead_letters *round)
 {
     struct share_partition *share = round->share;
-    if (reason != NULL) {
-        warn(share, reason);
-        share->dead_letters_retry_ms = share->window.now_ms + RETRY_MS;
-    }
-    for (uint32_t i = 0; reason == NULL && i < round->range_count; i++) {
-        struct share_span span = {round->ranges[i].first_offset, round->ranges[i].end_offset};
-        span.end_offset =
-            span.end_offset < round->next_offset ? span.end_offset : round->next_offset;
-        if (span.first_offset < span.end_offset) {
-            share_window_archive(&share->window, span);
-        }
-    }
-    counter_add(&share->shard->stats.share.dead_letters,
-                reason == NULL ? (uint64_t)round->letter_count : 0);
+    share_window_archive(&share->window, round->letters, round->place);
+    share->dead_letters_offset =
+        round->letters[round->place > 0 ? round->place - 1 : 0].offset + (round->place > 0);
     share->dead_letters = NULL;
     memory_free(round);
     share_partition_mark_due(share);
@@ -87,78 +82,150 @@ static void end_round(struct dead_letters *round, const char *reason)
 
 static void appended(struct append *append, enum wire_error error)
 {
-    end_round(container_of(append, struct dead_letters, append),
-              error != WIRE_ERROR_NONE ? wire_error_text(error) : NULL);
+    struct dead_letters *round = container_of(append, struct dead_letters, append);
+    if (error != WIRE_ERROR_NONE) {
+        report(round->share, SHARE_OBSTACLE_LETTER_TOPIC_REFUSES, wire_error_text(error));
+        pause_rounds(round->share);
+        round->place = 0;
+    } else if (round->share->dead_letters_obstacle != SHARE_OBSTACLE_LETTER_NEEDS_KEY ||
+               !round->needs_keys) {
+        round->share->dead_letters_obstacle = SHARE_OBSTACLE_NONE;
+    }
+    end_round(round);
 }
 
 /* ---- Letters ---- */
 
-static struct wire_header header_of(const char *name, const char *text, size_t length)
+static struct wire_header header_of(const char *name, struct wire_string text)
 {
     return (struct wire_header){{(const uint8_t *)name, (int32_t)strlen(name)},
-                                {(const uint8_t *)text, (int32_t)length}};
+                                {(const uint8_t *)text.data, text.length}};
 }
 
 static struct wire_header number_header(const char *name, char text[24], int64_t number)
 {
-    return header_of(name, text, (size_t)snprintf(text, 24, "%" PRId64, number));
+    return header_of(name, (struct wire_string){text, snprintf(text, 24, "%" PRId64, number)});
 }
 
-/* Ends the read before the offset when the batch is full. */
-static void add_letter(struct dead_letters *round, int64_t offset, struct wire_record record)
+static bool is_of_earlier_letter(const struct wire_header *header)
 {
-    while (round->place < round->range_count && round->ranges[round->place].end_offset <= offset) {
-        round->place++;
-    }
-    if (round->place == round->range_count || offset < round->ranges[round->place].first_offset) {
+    size_t length = strlen(LETTER_HEADER_PREFIX);
+    return header->key.length >= (int32_t)length &&
+           memcmp(header->key.data, LETTER_HEADER_PREFIX, length) == 0;
+}
+
+/* A job's deliver-at is over, and would beat the delay.ms of the dead-letter topic. */
+static bool is_unfit_for_delay(const struct wire_header *header)
+{
+    const struct wire_string name = {(const char *)header->key.data, header->key.length};
+    int64_t delay_ms = 0;
+    return is_of_earlier_letter(header) || wire_string_equal(name, DELAY_HEADER_AT) ||
+           (wire_string_equal(name, DELAY_HEADER_AFTER) &&
+            delay_parse_duration(header->value, &delay_ms) && delay_ms > DELAY_MS_MAX);
+}
+
+static void write_letter(struct dead_letters *round, struct wire_record record, const char *copy)
+{
+    struct share_letter *letter = &round->letters[round->place++];
+    if (round->needs_keys && record.key.length < 0) {
+        letter->is_postponed = true;
+        report(round->share, SHARE_OBSTACLE_LETTER_NEEDS_KEY,
+               "some have no key, so choose a topic that is not compacted");
         return;
     }
-    const struct share_range *range = &round->ranges[round->place];
     const struct partition_spec *spec = partition_spec_of(round->share->partition);
-    struct wire_string id = round->share->group->id;
-    size_t bytes = wire_writer_length(&round->batch.writer) + ADDED_BYTES + (size_t)id.length +
-                   (size_t)(round->copies_records ? record.encoded : record.headers).length;
-    if (round->letter_count > 0 && (bytes > round->bytes_max || bytes > ROUND_BYTES)) {
-        round->read.end_offset = (uint64_t)offset;
-        return;
-    }
-    if (!round->copies_records) {
-        record.key = record.value = (struct wire_bytes){NULL, -1};
-    }
-    const char *message = range->is_rejected ? "Offset rejected by client."
-                                             : "Offset delivery count exceeded the threshold.";
-    char numbers[3][24];
+    const char *message = letter->is_rejected ? "Offset rejected by client."
+                                              : "Offset delivery count exceeded the threshold.";
+    char texts[5][24];
     const struct wire_header headers[] = {
-        header_of(HEADER_PREFIX "topic", spec->topic, strlen(spec->topic)),
-        number_header(HEADER_PREFIX "partition", numbers[0], spec->partition),
-        number_header(HEADER_PREFIX "offset", numbers[1], offset),
-        header_of(HEADER_PREFIX "group", id.data, (size_t)id.length),
-        number_header(HEADER_PREFIX "delivery.count", numbers[2], range->delivery_count),
-        header_of(HEADER_PREFIX "message", message, strlen(message)),
+        header_of(LETTER_HEADER_TOPIC, wire_string_from(spec->topic)),
+        number_header(LETTER_HEADER_PARTITION, texts[0], spec->partition),
+        number_header(LETTER_HEADER_OFFSET, texts[1], letter->offset),
+        header_of(LETTER_HEADER_GROUP, round->share->group->id),
+        number_header(LETTER_HEADER_DELIVERY_COUNT, texts[2], letter->delivery_count),
+        header_of(LETTER_HEADER_MESSAGE, wire_string_from(message)),
+        header_of(LETTER_HEADER_TOPIC_ID, wire_string_from(uuid_format(&spec->topic_id, texts[3]))),
+        number_header(LETTER_HEADER_TIMESTAMP, texts[4], record.timestamp_ms),
+        header_of(LETTER_HEADER_COPY, wire_string_from(copy)),
     };
+    wire_record_remove_headers(&record, round->delays ? is_unfit_for_delay : is_of_earlier_letter,
+                               &round->headers);
     wire_batch_writer_add_record(&round->batch, &record, headers,
                                  sizeof headers / sizeof headers[0]);
-    round->letter_count++;
-    round->next_offset = offset + 1;
+    letter->outcome = SHARE_DEAD_LETTER;
+}
+
+static void write_bare_letter(struct dead_letters *round, int64_t timestamp_ms)
+{
+    write_letter(
+        round,
+        (struct wire_record){.timestamp_ms = timestamp_ms, .key.length = -1, .value.length = -1},
+        "nothing");
+}
+
+static bool has_room(const struct dead_letters *round, size_t copied_bytes)
+{
+    size_t bytes = wire_writer_length(&round->batch.writer) + ADDED_BYTES +
+                   (size_t)round->share->group->id.length + copied_bytes;
+    return round->batch.record_count == 0 || (bytes <= round->bytes_max && bytes <= ROUND_BYTES);
+}
+
+static int64_t next_offset(const struct dead_letters *round)
+{
+    return round->place < round->count ? round->letters[round->place].offset : INT64_MAX;
+}
+
+/* The read has come to this offset without finding the records before it. */
+static void pass_compacted(struct dead_letters *round, int64_t offset)
+{
+    while (next_offset(round) < offset) {
+        round->letters[round->place++].outcome = SHARE_DROPPED_COMPACTION;
+    }
 }
 
 static void visit(struct record_read *read, const struct wire_batch *batch,
-                  const struct wire_record *record)
+                  const struct wire_record *found)
 {
     struct dead_letters *round = container_of(read, struct dead_letters, read);
-    if (!round->is_cancelled) {
-        add_letter(round, batch->base_offset + record->offset_delta, *record);
+    struct wire_record record = *found;
+    int64_t offset = batch->base_offset + record.offset_delta;
+    pass_compacted(round, offset);
+    if (round->is_cancelled || next_offset(round) != offset) {
+        return;
+    }
+    size_t bytes = (size_t)(round->copies_records ? record.encoded : record.headers).length;
+    if (!has_room(round, bytes)) {
+        read->end_offset = (uint64_t)offset;
+        return;
+    }
+    if (wire_batch_compression(batch) != WIRE_COMPRESSION_NONE && bytes <= COPY_BYTES_MAX) {
+        round->compression = (enum wire_compression)wire_batch_compression(batch);
+    }
+    record.timestamp_ms =
+        wire_batch_is_log_append_time(batch) ? batch->max_timestamp : record.timestamp_ms;
+    if (bytes > COPY_BYTES_MAX && bytes > round->bytes_max) {
+        write_bare_letter(round, record.timestamp_ms);
+    } else if (round->copies_records) {
+        write_letter(round, record, "record");
+    } else {
+        record.key = record.value = (struct wire_bytes){NULL, -1};
+        write_letter(round, record, "headers");
     }
 }
 
 /* A batch that its producer has compressed wrongly gives letters with the broker's headers only. */
-static void add_bare_letters(struct dead_letters *round)
+static void take_rest(struct dead_letters *round, enum wire_error error)
 {
-    const struct wire_record nothing = {.key.length = -1, .value.length = -1};
-    for (int64_t offset = round->next_offset;
-         offset < (int64_t)round->read.offset && offset < (int64_t)round->read.end_offset;
-         offset++) {
-        add_letter(round, offset, nothing);
+    int64_t end_offset = (int64_t)round->read.offset;
+    if (error == WIRE_ERROR_NONE) {
+        pass_compacted(round, end_offset);
+    } else if (error == WIRE_ERROR_CORRUPT_MESSAGE) {
+        while (next_offset(round) < end_offset && has_room(round, 0)) {
+            write_bare_letter(round, -1);
+        }
+    } else if (round->place == 0) {
+        round->letters[round->place++].is_postponed = true;
+        report(round->share, SHARE_OBSTACLE_UNREADABLE, "their records cannot be read");
     }
 }
 
@@ -166,115 +233,133 @@ static void read_ended(struct record_read *read, enum wire_error error)
 {
     struct dead_letters *round = container_of(read, struct dead_letters, read);
     round->is_reading = false;
-    if (!share_partition_end_read(round->share) || round->is_cancelled) {
-        wire_batch_writer_drop(&round->batch);
+    bool is_wanted = share_partition_end_read(round->share) && !round->is_cancelled;
+    if (is_wanted) {
+        take_rest(round, error);
+    }
+    wire_writer_free(&round->headers);
+    if (is_wanted && round->batch.record_count > 0) {
+        round->append.batch = wire_batch_writer_compress(&round->batch, round->compression);
+        append_start(round->share->shard, &round->append);
+        return;
+    }
+    wire_batch_writer_drop(&round->batch);
+    if (!is_wanted) {
         memory_free(round);
         return;
     }
-    bool is_read = error == WIRE_ERROR_NONE || error == WIRE_ERROR_CORRUPT_MESSAGE;
-    if (error == WIRE_ERROR_CORRUPT_MESSAGE) {
-        add_bare_letters(round);
+    if (round->letters[0].is_postponed) {
+        pause_rounds(round->share);
     }
-    round->next_offset =
-        (int64_t)(read->offset < read->end_offset ? read->offset : read->end_offset);
-    if (!is_read || round->letter_count == 0) {
-        wire_batch_writer_drop(&round->batch);
-        end_round(round, is_read ? NULL : "their records cannot be read");
-    } else if (wire_writer_length(&round->batch.writer) > round->bytes_max) {
-        wire_batch_writer_drop(&round->batch);
-        end_round(round, "raise its max.message.bytes");
-    } else {
-        round->append.batch = wire_batch_writer_finish(&round->batch);
-        append_start(round->share->shard, &round->append);
-    }
+    end_round(round);
 }
 
 /* ---- Rounds ---- */
 
-static const char *refusal_of(const struct cluster_topic *topic)
+/* As in Kafka, the topic shows by its name and a config that it takes letters. */
+static bool check_topic(struct share_partition *share, struct wire_string name,
+                        const struct cluster_topic *topic)
 {
-    if (topic == NULL) {
-        return "create it";
+    size_t length = strlen(LETTER_TOPIC_PREFIX);
+    if (name.length < (int32_t)length || memcmp(name.data, LETTER_TOPIC_PREFIX, length) != 0) {
+        report(share, SHARE_OBSTACLE_LETTER_TOPIC_PREFIX,
+               "choose a topic whose name begins with " LETTER_TOPIC_PREFIX);
+    } else if (topic == NULL) {
+        report(share, SHARE_OBSTACLE_LETTER_TOPIC_MISSING, "create it");
+    } else if (!topic_config_boolean(&topic->config, LETTER_TOPIC_CONSENT)) {
+        report(share, SHARE_OBSTACLE_LETTER_TOPIC_CONSENT, "set its " LETTER_TOPIC_CONSENT "=true");
+    } else {
+        return true;
     }
-    if (strncmp(topic->name, TOPIC_PREFIX, strlen(TOPIC_PREFIX)) != 0) {
-        return "choose a topic whose name begins with " TOPIC_PREFIX;
-    }
-    return topic_config_boolean(&topic->config, TOPIC_CONSENT) ? NULL
-                                                               : "set its " TOPIC_CONSENT "=true";
+    pause_rounds(share);
+    return false;
 }
 
-static void start_round(struct dead_letters *round, const struct share_configs *configs)
+/* Returns NULL when no letter is due.  The rounds go through the window in a circle. */
+static struct dead_letters *make_round(struct share_partition *share)
+{
+    struct share_letter letters[SHARE_LETTERS_MAX];
+    uint32_t count = share_window_list_letters(&share->window, share->dead_letters_offset, letters);
+    count = count > 0 ? count : share_window_list_letters(&share->window, 0, letters);
+    if (count == 0) {
+        return NULL;
+    }
+    struct dead_letters *round = memory_allocate(sizeof *round + count * sizeof letters[0]);
+    *round = (struct dead_letters){.share = share, .count = count};
+    memcpy(round->letters, letters, count * sizeof letters[0]);
+    share->dead_letters = round;
+    return round;
+}
+
+static void start_round(struct dead_letters *round, const struct cluster_topic *topic,
+                        bool copies_records)
 {
     struct share_partition *share = round->share;
-    struct broker_shard *shard = share->shard;
-    const struct cluster_topic *topic =
-        cluster_topic_find(shard->metadata, configs->dead_letter_topic.data,
-                           (size_t)configs->dead_letter_topic.length);
-    if (refusal_of(topic) != NULL) {
-        end_round(round, refusal_of(topic));
-        return;
-    }
-    round->copies_records = configs->copies_records;
+    round->copies_records = copies_records;
+    round->needs_keys = topic->rules.needs_keys ||
+                        cluster_delay_limits(share->shard->metadata, &topic->id).needs_key;
+    round->delays = topic->rules.delays;
     round->bytes_max = (size_t)topic->rules.message_bytes_max;
-    round->next_offset = round->ranges[0].first_offset;
     round->append =
         (struct append){.topic_id = topic->id,
                         .partition = (int32_t)(partition_spec_of(share->partition)->partition %
                                                topic->partition_count),
                         .writer = TOPIC_WRITER_DEAD_LETTERS,
                         .done = appended};
-    round->read = (struct record_read){
-        .offset = (uint64_t)round->next_offset,
-        .end_offset = (uint64_t)round->ranges[round->range_count - 1].end_offset,
-        .bytes_max = ROUND_BYTES,
-        .visit = visit,
-        .done = read_ended};
-    wire_batch_writer_begin(&round->batch, io_wall_ms(shard->loop));
+    round->read =
+        (struct record_read){.offset = (uint64_t)round->letters[0].offset,
+                             .end_offset = (uint64_t)round->letters[round->count - 1].offset + 1,
+                             .bytes_max = ROUND_BYTES,
+                             .visit = visit,
+                             .done = read_ended};
+    wire_batch_writer_begin(&round->batch, io_wall_ms(share->shard->loop));
+    wire_writer_init(&round->headers, 256);
     round->is_reading = true;
     share->read_count++;
     record_read_start(share->partition, &round->read);
 }
 
-/* Begins again with the present configs when a topic has taken nothing for a long time. */
-static void watch(struct dead_letters *round)
+/* A new round could repeat the letters, so only another topic ends an overdue append. */
+static void watch(struct dead_letters *round, const struct cluster_topic *topic)
 {
     const struct leader_call *call = &round->append.call;
-    if (!round->is_reading && io_now_ns(call->shard->loop) - call->started_ns >= OVERDUE_NS) {
-        append_cancel(&round->append);
-        end_round(round, wire_error_text(round->append.obstacle));
+    if (round->is_reading || io_now_ns(call->shard->loop) - call->started_ns < OVERDUE_NS) {
+        return;
+    }
+    if (topic == NULL || !uuid_equal(&topic->id, &round->append.topic_id)) {
+        dead_letters_cancel(round->share);
+    } else {
+        report(round->share, SHARE_OBSTACLE_LETTER_TOPIC_REFUSES,
+               wire_error_text(round->append.obstacle));
     }
 }
 
 void dead_letters_write(struct share_partition *share)
 {
-    struct share_window *window = &share->window;
-    if (share->dead_letters != NULL) {
-        watch(share->dead_letters);
-        return;
-    }
-    if (window->counts.archiving == 0 || window->now_ms < share->dead_letters_retry_ms) {
+    if (share_window_counts(&share->window).archiving == 0) {
+        share->dead_letters_obstacle = SHARE_OBSTACLE_NONE;
+        share->dead_letters_offset = 0;
         return;
     }
     const struct share_configs configs = share_configs_of(share->shard, share->group->id);
-    if (!configs.rules.has_dead_letters) {
-        int64_t before = window->counts.archiving;
-        share_window_archive(window, (struct share_span){0, INT64_MAX});
-        window->totals.dropped += before - window->counts.archiving;
+    struct wire_string name = configs.dead_letter_topic;
+    const struct cluster_topic *topic =
+        cluster_topic_find(share->shard->metadata, name.data, (size_t)name.length);
+    if (share->dead_letters != NULL) {
+        watch(share->dead_letters, topic);
         return;
     }
-    struct dead_letters *round = memory_allocate_zeroed(sizeof *round);
-    for (uint32_t i = 0; i < window->ranges.count && round->range_count < ROUND_RANGES_MAX; i++) {
-        if (share_range_is_dead(window, &window->ranges.at[i])) {
-            round->ranges[round->range_count++] = window->ranges.at[i];
+    bool may_begin = share->window.now_ms >= share->dead_letters_retry_ms &&
+                     (!configs.rules.has_dead_letters || check_topic(share, name, topic));
+    struct dead_letters *round = may_begin ? make_round(share) : NULL;
+    if (round != NULL && configs.rules.has_dead_letters) {
+        start_round(round, topic, configs.copies_records);
+    } else if (round != NULL) {
+        while (round->place < round->count) {
+            round->letters[round->place++].outcome = SHARE_DROPPED_ATTEMPTS;
         }
+        end_round(round);
     }
-    if (round->range_count == 0) {
-        memory_free(round);
-        return;
-    }
-    round->share = share;
-    share->dead_letters = round;
-    start_round(round, &configs);
 }
 
 void dead_letters_cancel(struct share_partition *share)

@@ -4,19 +4,18 @@
  *
  * A response holds stored batches by reference, and names the acquired offsets among them.  A
  * leader that was replaced without noticing could deliver a record whose acceptance its successor
- * has answered.  So records leave only when a majority has confirmed the leader, or when the
- * request's own acknowledgements were stored, which a replaced leader cannot do.
+ * has answered.  So records leave only when their locks are stored, which a replaced leader cannot
+ * do.  Where the feature level stores no locks, the request's own acknowledgements or a read
+ * barrier prove the leadership.
  */
 #include "broker/share/share_fetch.h"
 
 #include "base/assert.h"
+#include "broker/partition/appender.h"
 #include "broker/partition/partition.h"
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_shard.h"
 #include "log/fetched.h"
-
-/* Outlasts the election of a share coordinator. */
-#define SAVE_WAIT_NS (10 * NS_PER_SECOND)
 
 struct share_part {
     struct scatter_part part; /* first */
@@ -99,7 +98,53 @@ static void confirm_lead(struct share_item *item)
     }
 }
 
+static void locks_saved(struct share_wait *wait, enum wire_error error)
+{
+    struct share_item *item = container_of(wait, struct share_item, lock_save);
+    const struct share_scatter *request = request_of(part_of(item));
+    struct share_partition *share =
+        error == WIRE_ERROR_REQUEST_TIMED_OUT
+            ? share_partition_find(scatter_item_shard(&item->head), request->group_id,
+                                   item->head.raft_group_id)
+            : NULL;
+    for (int32_t i = 0; share != NULL && i < item->acquired_count; i++) {
+        share_window_disown(
+            &share->window, request->holder.owner,
+            (struct share_span){item->acquired[i].first_offset, item->acquired[i].last_offset + 1});
+    }
+    if (error != WIRE_ERROR_NONE) {
+        share_item_withhold(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
+    }
+    release(part_of(item));
+}
+
+static void prove_lead(struct share_item *item, struct share_partition *share)
+{
+    if (share->window.rules.stores_locks) {
+        item->save_proves_lead = false;
+        item->lock_save.wake = locks_saved;
+        part_of(item)->pending_count += !share_partition_await_save(share, &item->lock_save);
+    } else if (!item->save_proves_lead) {
+        confirm_lead(item);
+    }
+}
+
 /* ---- Acknowledgements ---- */
+
+static void forwarded(struct share_wait *wait, enum wire_error error)
+{
+    struct share_item *item = container_of(wait, struct share_item, save);
+    item->forward = NULL;
+    item->acknowledge_error = error == WIRE_ERROR_NONE ? error : item->acknowledge_error;
+    release(part_of(item));
+}
+
+/* The item keeps its error unless the present leader takes the acknowledgements. */
+static void forward(struct share_item *item)
+{
+    item->save.wake = forwarded;
+    part_of(item)->pending_count += share_locks_forward(request_of(part_of(item)), item);
+}
 
 static void saved(struct share_wait *wait, enum wire_error error)
 {
@@ -109,6 +154,9 @@ static void saved(struct share_wait *wait, enum wire_error error)
         confirm_lead(item);
     }
     item->save_proves_lead = item->save_proves_lead && error == WIRE_ERROR_NONE;
+    if (error == WIRE_ERROR_NOT_LEADER_OR_FOLLOWER) {
+        forward(item);
+    }
     release(part_of(item));
 }
 
@@ -123,13 +171,14 @@ static void acknowledge(struct share_part *part, struct share_item *item)
         bool leads = partition_lead(partition_find(shard, item->head.raft_group_id), &lead);
         item->acknowledge_error =
             leads ? WIRE_ERROR_INVALID_RECORD_STATE : WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
+        forward(item);
         return;
     }
     share_partition_refresh(share);
     share_partition_mark_due(share);
     uint64_t version = share->window.version;
     item->acknowledge_error = share_window_acknowledge(
-        &share->window, request->owner, item->acknowledgements, item->acknowledgement_count);
+        &share->window, request->holder, item->acknowledgements, item->acknowledgement_count);
     if (item->acknowledge_error == WIRE_ERROR_NONE &&
         !share_partition_await_save(share, &item->save)) {
         item->save_proves_lead = share->window.version > version;
@@ -139,51 +188,75 @@ static void acknowledge(struct share_part *part, struct share_item *item)
 
 /* ---- Acquiring from one partition ---- */
 
-/* Gathers neighbouring batches that members get, or that they do not get. */
+enum stretch_kind {
+    STRETCH_COMPACTED,
+    STRETCH_NO_JOBS,
+    STRETCH_WHOLE_BATCHES,
+    STRETCH_SINGLE_RECORDS,
+};
+
+/* Gathers neighbouring batches of one kind. */
 struct sifting {
     struct share_partition *share;
     struct share_claim *claim;
     struct share_span stretch;
-    bool is_skipped;
+    enum stretch_kind kind;
+    bool is_exact;
+    struct wire_batch last;
 };
 
 static void end_stretch(struct sifting *sifting)
 {
-    if (sifting->is_skipped) {
-        share_window_skip(&sifting->share->window, sifting->stretch);
+    if (sifting->kind < STRETCH_WHOLE_BATCHES) {
+        share_window_skip(&sifting->share->window, sifting->stretch,
+                          sifting->kind == STRETCH_COMPACTED ? SHARE_DROPPED_COMPACTION
+                                                             : SHARE_SKIPPED);
     } else {
+        sifting->claim->is_exact = sifting->kind == STRETCH_SINGLE_RECORDS;
         share_window_acquire(&sifting->share->window, sifting->claim, sifting->stretch);
     }
     sifting->stretch.first_offset = sifting->stretch.end_offset;
 }
 
-static void extend(struct sifting *sifting, int64_t end_offset, bool is_skipped)
+static void extend(struct sifting *sifting, int64_t end_offset, enum stretch_kind kind)
 {
     if (end_offset <= sifting->stretch.end_offset) {
         return;
     }
-    if (is_skipped != sifting->is_skipped &&
-        sifting->stretch.first_offset < sifting->stretch.end_offset) {
+    if (kind != sifting->kind && sifting->stretch.first_offset < sifting->stretch.end_offset) {
         end_stretch(sifting);
     }
-    sifting->is_skipped = is_skipped;
+    sifting->kind = kind;
     sifting->stretch.end_offset = end_offset;
+}
+
+/* No producer has chosen the size of a batch with delayed records or dead letters. */
+static enum stretch_kind kind_of(const struct sifting *sifting, const struct wire_batch *batch)
+{
+    const struct share_partition *share = sifting->share;
+    if (wire_batch_is_control(batch) ||
+        (share->reads_committed && partition_has_aborted(share->partition, batch))) {
+        return STRETCH_NO_JOBS;
+    }
+    if (batch->record_count == 0) {
+        return STRETCH_COMPACTED;
+    }
+    return sifting->is_exact || append_may_have_written(batch) ? STRETCH_SINGLE_RECORDS
+                                                               : STRETCH_WHOLE_BATCHES;
 }
 
 static bool sift(const struct wire_batch *batch, void *context)
 {
     struct sifting *sifting = context;
-    const struct share_partition *share = sifting->share;
-    extend(sifting, batch->base_offset, true); /* the log has passed over empty batches */
-    extend(sifting, batch->base_offset + batch->last_offset_delta + 1,
-           batch->record_count == 0 || wire_batch_is_control(batch) ||
-               (share->reads_committed && partition_has_aborted(share->partition, batch)));
+    extend(sifting, batch->base_offset, STRETCH_COMPACTED); /* the log has passed over them */
+    extend(sifting, batch->base_offset + batch->last_offset_delta + 1, kind_of(sifting, batch));
+    sifting->last = *batch;
     return true;
 }
 
 /* Takes over the references.  Without memory the request is dropped, which releases the records. */
-static void keep(struct share_item *item, struct log_fetched *fetched,
-                 const struct share_claim *claim)
+static void keep(struct share_item *item, struct share_partition *share,
+                 struct log_fetched *fetched, const struct share_claim *claim)
 {
     struct arena *arena = &item->head.part->arena;
     item->acquired = arena_allocate_array(arena, claim->count, sizeof *item->acquired);
@@ -198,9 +271,7 @@ static void keep(struct share_item *item, struct log_fetched *fetched,
             range->first_offset, range->last_offset, range->delivery_count};
     }
     part_of(item)->bytes += item->fetched->length_bytes;
-    if (!item->save_proves_lead) {
-        confirm_lead(item);
-    }
+    prove_lead(item, share);
 }
 
 static void acquire(struct share_item *item, struct share_partition *share, int64_t first_offset,
@@ -208,12 +279,15 @@ static void acquire(struct share_item *item, struct share_partition *share, int6
 {
     struct share_part *part = part_of(item);
     struct share_claim *claim = &share->shard->shares->claim;
-    *claim = (struct share_claim){.owner = request_of(part)->owner,
+    *claim = (struct share_claim){.holder = request_of(part)->holder,
                                   .records_left = part->records_left,
-                                  .is_exact = request_of(part)->is_exact,
                                   .acquired = claim->acquired,
                                   .capacity = claim->capacity};
-    struct sifting sifting = {share, claim, {first_offset, first_offset}, true};
+    struct sifting sifting = {.share = share,
+                              .claim = claim,
+                              .stretch = {first_offset, first_offset},
+                              .is_exact =
+                                  request_of(part)->is_exact || share->window.rules.orders_keys};
     if (log_fetched_walk(fetched, sift, &sifting) != 0 && claim->count == 0) {
         item->head.error = WIRE_ERROR_KAFKA_STORAGE_ERROR;
     } else {
@@ -227,8 +301,12 @@ static void acquire(struct share_item *item, struct share_partition *share, int6
     share->record_bytes =
         (int64_t)fetched->length_bytes / ((int64_t)fetched->end_offset - first_offset);
     part->records_left = claim->is_closed ? 0 : claim->records_left;
+    share_trim(share, &sifting.last,
+               (struct share_span){claim->acquired[0].first_offset,
+                                   claim->acquired[claim->count - 1].last_offset + 1},
+               fetched);
     partition_count_read(share->partition, fetched->length_bytes);
-    keep(item, fetched, claim);
+    keep(item, share, fetched, claim);
 }
 
 /* Returns true when the response may have these batches now. */
@@ -259,7 +337,7 @@ static void read_item(struct share_part *part, struct share_item *item,
                       struct share_partition *share)
 {
     share_partition_refresh(share);
-    struct share_span offer = share_partition_offer(share, part->records_left);
+    struct share_span offer = share_partition_offer(share, item->watch.member, part->records_left);
     if (offer.end_offset == 0) {
         return;
     }
@@ -323,12 +401,14 @@ static void look_at_item(struct share_part *part, struct share_item *item, bool 
     if (is_woken || is_last_look(part) || longest == NULL || longest == &item->watch.node) {
         read_item(part, item, share);
     }
-    item->is_drained = share_partition_is_drained(share);
+    item->is_drained = share_partition_is_drained(share, item->watch.member);
+    bool may_go_on = share->window.rules.orders_keys && !is_woken; /* by reading keys */
     if (may_wait(part) && !list_is_linked(&item->watch.node)) {
         list_append(&share->fetches, &item->watch.node);
-        if (share_partition_offer(share, 1).end_offset > 0) {
-            share_partition_mark_due(share);
-        }
+        may_go_on = true;
+    }
+    if (may_go_on && !item->is_drained) {
+        share_partition_mark_due(share);
     }
 }
 
@@ -408,6 +488,7 @@ static void perform(struct scatter_part *base)
         struct share_item *item = item_of(head);
         item->save.wake = saved;
         item->watch.wake = woken;
+        item->watch.member = request->holder.member;
         item->save_proves_lead = false;
         list_node_init(&item->save.node);
         list_node_init(&item->watch.node);
@@ -444,6 +525,9 @@ static void stop(struct scatter_part *base)
         if (list_is_linked(&save->node)) {
             list_remove(&save->node);
             saved(save, WIRE_ERROR_REQUEST_TIMED_OUT);
+        } else if (item_of(head)->forward != NULL) {
+            share_offset_call_cancel(item_of(head)->forward);
+            forwarded(save, WIRE_ERROR_REQUEST_TIMED_OUT);
         }
     }
     release(part);
@@ -452,7 +536,7 @@ static void stop(struct scatter_part *base)
 const struct scatter_type share_first_round = {
     .perform_part = perform,
     .stop_part = stop,
-    .timeout_ns = SAVE_WAIT_NS,
+    .timeout_ns = SHARE_SAVE_WAIT_NS,
     .part_bytes = sizeof(struct share_part),
 };
 

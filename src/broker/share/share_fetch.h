@@ -22,6 +22,8 @@
 struct share_wait {
     struct list_node node;
     uint64_t version;
+    uint64_t deadline_ns; /* of a wait for a version */
+    uint64_t member;      /* of a wait for records */
     /* A wait for a version: it is flushed on a majority.  A wait for records: some may be acquired,
      * and the node stays in its list.  With an error the share-partition is gone. */
     void (*wake)(struct share_wait *wait, enum wire_error error);
@@ -39,7 +41,9 @@ struct share_item {
     struct share_fetch_response_acquired_records *acquired;
     int32_t acquired_count;
     /* Private: */
-    struct share_wait save;
+    struct share_wait save; /* of the acknowledgements */
+    struct share_wait lock_save;
+    struct share_offset_call *forward; /* of the acknowledgements; NULL: none is under way */
     struct share_wait watch;
     bool save_proves_lead;
 };
@@ -48,7 +52,7 @@ struct share_item {
 struct share_scatter {
     struct scatter scatter;
     struct wire_string group_id;
-    uint64_t owner;                 /* the share session; not 0 */
+    struct share_holder holder;
     const struct share_item *first; /* with which to begin; NULL: the request acquires nothing */
     int64_t records_max;
     uint64_t bytes_min;

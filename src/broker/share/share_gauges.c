@@ -6,24 +6,59 @@
  * Locality: the shard.
  */
 #include "base/task.h"
+#include "base/trace.h"
+#include "broker/partition/partition.h"
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_shard.h"
 
+#include <inttypes.h>
+
 #define PERIOD_NS NS_PER_SECOND
 #define READ_BYTES 4096
+
+bool share_may_log(const struct share_partition *share, const char *cause)
+{
+    struct wire_string id = share->group->id;
+    uint64_t source = line_limit_source(
+        line_limit_source(LINE_LIMIT_SOURCE, id.data, (size_t)id.length), cause, strlen(cause));
+    uint64_t missed = 0;
+    return line_limit_allows_source(&share->shard->shares->lines, io_now_ns(share->shard->loop),
+                                    source, &missed);
+}
+
+static void log_drop(const struct share_partition *share, enum share_outcome outcome,
+                     const char *cause)
+{
+    if (share->window.totals.outcomes.of[outcome] > 0 && share_may_log(share, cause)) {
+        const struct partition_spec *spec = partition_spec_of(share->partition);
+        trace_warn("a queue has dropped jobs of partition %s-%" PRIu32 ", %" PRId64
+                   " so far, because %s; share group %.*s",
+                   spec->topic, spec->partition, share->window.outcomes.of[outcome], cause,
+                   share->group->id.length, share->group->id.data);
+    }
+}
 
 void share_gauges_add_totals(struct share_partition *share)
 {
     struct share_stats *stats = &share->shard->stats.share;
     const struct share_totals *totals = &share->window.totals;
+    const int64_t *outcomes = totals->outcomes.of;
     counter_add(&stats->delivered, (uint64_t)totals->delivered);
     counter_add(&stats->redelivered, (uint64_t)totals->redelivered);
-    counter_add(&stats->accepted, (uint64_t)totals->accepted);
+    counter_add(&stats->accepted, (uint64_t)outcomes[SHARE_ACCEPTED]);
     counter_add(&stats->released, (uint64_t)totals->released);
     counter_add(&stats->rejected, (uint64_t)totals->rejected);
     counter_add(&stats->timed_out, (uint64_t)totals->timed_out);
-    counter_add(&stats->dropped, (uint64_t)totals->dropped);
-    counter_add(&stats->overtaken, (uint64_t)totals->overtaken);
+    counter_add(&stats->dropped, (uint64_t)outcomes[SHARE_DROPPED_ATTEMPTS]);
+    counter_add(&stats->overtaken, (uint64_t)outcomes[SHARE_DROPPED_RETENTION]);
+    counter_add(&stats->compacted, (uint64_t)outcomes[SHARE_DROPPED_COMPACTION]);
+    counter_add(&stats->dead_letters, (uint64_t)outcomes[SHARE_DEAD_LETTER]);
+    log_drop(share, SHARE_DROPPED_ATTEMPTS,
+             "they were rejected or out of attempts: set errors.deadletterqueue.topic.name");
+    log_drop(share, SHARE_DROPPED_RETENTION,
+             "retention or DeleteRecords removed them: keep the topic's records longer");
+    log_drop(share, SHARE_DROPPED_COMPACTION,
+             "compaction removed them: raise min.compaction.lag.ms");
     share->window.totals = (struct share_totals){0};
 }
 
@@ -82,6 +117,58 @@ static void find_oldest(struct share_partition *share)
 
 /* ---- The count ---- */
 
+static enum share_obstacle obstacle_of(const struct share_partition *share)
+{
+    const struct share_window *window = &share->window;
+    if (share->store.record != NULL &&
+        io_now_ns(share->shard->loop) - share->store.call.call.started_ns >= SHARE_SAVE_WAIT_NS) {
+        return SHARE_OBSTACLE_STATE_NOT_STORED;
+    }
+    if (share_keys_are_unreadable(share)) {
+        return SHARE_OBSTACLE_UNREADABLE;
+    }
+    if (share->dead_letters_obstacle == SHARE_OBSTACLE_NONE && share_window_room(window) <= 0 &&
+        window->counts.acquired == 0 && window->counts.backing_off > 0 &&
+        share_partition_offer(share, 0, 1).end_offset == 0) {
+        return SHARE_OBSTACLE_TOO_MANY_RETRIES;
+    }
+    return share->dead_letters_obstacle;
+}
+
+struct share_progress share_progress_of(const struct share_partition *share)
+{
+    const struct share_window *window = &share->window;
+    const struct share_counts counts = share_window_counts(window);
+    int64_t lag = share_window_lag(window, share->lead.high_watermark);
+    return (struct share_progress){.start_offset = share_window_start_offset(window),
+                                   .lag = lag,
+                                   .oldest_ms = lag > 0 ? share->oldest.timestamp_ms : -1,
+                                   .leader_epoch = (int32_t)share->lead.term,
+                                   .acquired = (int32_t)counts.acquired,
+                                   .retrying = (int32_t)counts.retrying,
+                                   .archiving = (int32_t)counts.archiving,
+                                   .outcomes = window->outcomes,
+                                   .obstacle = obstacle_of(share)};
+}
+
+void share_progress_walk(struct broker_shard *shard,
+                         void (*visit)(struct wire_string group_id, uint64_t raft_group_id,
+                                       const struct share_progress *progress, void *context),
+                         void *context)
+{
+    if (shard->shares == NULL) {
+        return;
+    }
+    list_for_each(&shard->shares->partitions, node)
+    {
+        struct share_partition *share = container_of(node, struct share_partition, node);
+        if (share->phase == SHARE_READY && share_partition_leads(share)) {
+            const struct share_progress progress = share_progress_of(share);
+            visit(share->group->id, share->raft_group_id, &progress, context);
+        }
+    }
+}
+
 static void count_all(struct io_timer *timer)
 {
     task_begin("share_gauges");
@@ -100,12 +187,14 @@ static void count_all(struct io_timer *timer)
             continue;
         }
         find_oldest(share);
+        share_locks_check(share);
+        const struct share_counts counts = share_window_counts(&share->window);
         int64_t timestamp_ms = share->oldest.timestamp_ms;
         oldest_ms = timestamp_ms >= 0 && timestamp_ms < oldest_ms ? timestamp_ms : oldest_ms;
         lag += share_window_lag(&share->window, share->lead.high_watermark);
-        sum.acquired += share->window.counts.acquired;
-        sum.retrying += share->window.counts.retrying;
-        sum.archiving += share->window.counts.archiving;
+        sum.acquired += counts.acquired;
+        sum.retrying += counts.retrying;
+        sum.archiving += counts.archiving;
         count++;
         list_for_each(&share->fetches, fetch)
         {
@@ -120,6 +209,7 @@ static void count_all(struct io_timer *timer)
     counter_set(&stats->retrying, (uint64_t)sum.retrying);
     counter_set(&stats->archiving, (uint64_t)sum.archiving);
     counter_set(&stats->oldest_age_ms, (uint64_t)(wall_ms - oldest_ms));
+    share_trim_forget(shares);
     if (!list_is_empty(&shares->partitions)) {
         share_gauges_start(shares);
     }

@@ -6,12 +6,11 @@
 
 #include "base/assert.h"
 #include "broker/peer/peer_link.h"
+#include "broker/peer/peer_profile.h"
 #include "broker/route/shard_call.h"
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
-
-#define VERSION 0
 
 void share_call_responded(struct leader_call *call, enum wire_error error)
 {
@@ -38,6 +37,8 @@ static void receive(struct broker_shard *shard, const void *data)
         shard->hooks->store_share_state(shard, message);
     } else if (message->body.kind == SHARE_MESSAGE_ORDER) {
         share_orders_take(shard, message);
+    } else if (message->body.kind == SHARE_MESSAGE_MEMBERS) {
+        shard->hooks->list_share_members(shard, message);
     } else {
         take_answer(shard, &message->body);
     }
@@ -51,20 +52,23 @@ static bool is_valid(const struct tell_shares_request *body)
         return body->raft_group_id > 0 && body->action >= 0 && body->action <= SHARE_STORE_DELETE;
     case SHARE_MESSAGE_ORDER:
         return body->raft_group_id > 0 && body->action >= 0 &&
-               body->action <= SHARE_OFFSET_DELETE && body->group_id.length > 0 &&
+               body->action <= SHARE_OFFSET_ACKNOWLEDGE && body->group_id.length > 0 &&
                body->start_offset >= 0;
+    case SHARE_MESSAGE_MEMBERS:
+        return body->raft_group_id > 0 && body->group_id.length > 0;
     default:
         return body->kind == SHARE_MESSAGE_ANSWER;
     }
 }
 
 /* An answer waits for the mailbox even on its own shard, so no caller goes on inside its callee. */
-bool share_message_serve(struct broker_shard *shard, uint32_t from_broker_id, struct buf_slice body)
+bool share_message_serve(struct broker_shard *shard, uint32_t from_broker_id, int16_t version,
+                         struct buf_slice body)
 {
     struct share_message message = {.from_broker_id = from_broker_id, .frame = body.buf};
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, body.data, body.length_bytes, NULL);
-    if (!tell_shares_request_decode(&message.body, VERSION, &cursor) || !wire_expect_end(&cursor) ||
+    if (!tell_shares_request_decode(&message.body, version, &cursor) || !wire_expect_end(&cursor) ||
         !is_valid(&message.body)) {
         return false;
     }
@@ -83,20 +87,35 @@ bool share_message_serve(struct broker_shard *shard, uint32_t from_broker_id, st
     return true;
 }
 
+static void send_to_peer(struct broker_shard *shard, uint32_t broker_id,
+                         const struct tell_shares_request *body)
+{
+    const struct peer_profile *profile = peer_link_profile(shard->links, broker_id);
+    if (profile == NULL) {
+        return;
+    }
+    int16_t version = peer_profile_highest(profile, TELL_SHARES_TYPE, TELL_SHARES_VERSION_MAX);
+    struct wire_writer writer;
+    peer_request_frame_begin(&writer, TELL_SHARES_TYPE, 0);
+    peer_request_frame_set_version(&writer, version);
+    tell_shares_request_encode(body, version, &writer);
+    (void)peer_link_send_written(shard->links, broker_id, &writer);
+}
+
 void share_message_send(struct broker_shard *shard, uint32_t broker_id,
                         const struct tell_shares_request *body)
 {
     if (broker_id != shard->broker_id) {
-        (void)peer_link_notify(shard->links, broker_id, TELL_SHARES_TYPE,
-                               tell_shares_request_encode, body);
+        send_to_peer(shard, broker_id, body);
         return;
     }
     struct wire_writer writer;
     wire_writer_init(&writer, 256 + (size_t)body->value.length);
-    tell_shares_request_encode(body, VERSION, &writer);
+    tell_shares_request_encode(body, TELL_SHARES_VERSION_MAX, &writer);
     struct buf *frame = wire_writer_take(&writer);
-    bool is_served = share_message_serve(
-        shard, broker_id, (struct buf_slice){frame, frame->data, frame->length_bytes});
+    bool is_served =
+        share_message_serve(shard, broker_id, TELL_SHARES_VERSION_MAX,
+                            (struct buf_slice){frame, frame->data, frame->length_bytes});
     ensure(is_served);
     buf_release(frame);
 }

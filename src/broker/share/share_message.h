@@ -15,9 +15,11 @@
 #include "wire/tell_shares.h"
 
 enum share_message_kind {
-    SHARE_MESSAGE_STORE,  /* to the leader in __share_group_state; enum share_store_action */
-    SHARE_MESSAGE_ORDER,  /* to the leader of the partition; enum share_offset_action */
-    SHARE_MESSAGE_ANSWER, /* to the caller */
+    SHARE_MESSAGE_STORE,   /* to the leader in __share_group_state; enum share_store_action */
+    SHARE_MESSAGE_ORDER,   /* to the leader of the partition; enum share_offset_action */
+    SHARE_MESSAGE_ANSWER,  /* to the caller */
+    SHARE_MESSAGE_MEMBERS, /* to the group's coordinator, which answers with share_member_of() of
+                              each */
 };
 
 struct share_message {
@@ -36,11 +38,15 @@ struct share_call {
 /* The function responded of every share_call, by which an answer recognizes such a call. */
 void share_call_responded(struct leader_call *call, enum wire_error error);
 
+/* Returns the number by which locks name a member; the same on every broker, and not 0. */
+uint64_t share_member_of(struct wire_string member_id);
+void share_members_add(struct wire_writer *members, struct wire_string member_id);
+
 /* The message may get lost.  A message to this broker skips the network. */
 void share_message_send(struct broker_shard *shard, uint32_t broker_id,
                         const struct tell_shares_request *body);
 /* Returns false and does nothing when the body is invalid. */
-bool share_message_serve(struct broker_shard *shard, uint32_t from_broker_id,
+bool share_message_serve(struct broker_shard *shard, uint32_t from_broker_id, int16_t version,
                          struct buf_slice body);
 
 #endif

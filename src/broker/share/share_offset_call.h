@@ -13,6 +13,7 @@
 #define BROKER_SHARE_SHARE_OFFSET_CALL_H
 
 #include "broker/share/share_message.h"
+#include "share/outcome.h"
 #include "wire/cursor.h"
 
 /* The numbers are those of TellShares. */
@@ -24,6 +25,8 @@ enum share_offset_action {
     SHARE_OFFSET_RESET,
     /* Succeeds also when there is no state. */
     SHARE_OFFSET_DELETE,
+    /* Applies the acknowledgements in state to the inherited locks of a member. */
+    SHARE_OFFSET_ACKNOWLEDGE,
 };
 
 /* A share-partition as its leader sees it.  Without a state, the numbers are -1 and the counts 0.
@@ -33,10 +36,18 @@ struct share_progress {
     int64_t lag;          /* unfinished offsets below the high watermark */
     int64_t oldest_ms;    /* timestamp of the batch at start_offset, some seconds ago; -1: none */
     int32_t leader_epoch;
-    int32_t acquired;  /* records that members hold */
-    int32_t retrying;  /* records that wait for another attempt */
-    int32_t archiving; /* records that wait for the dead-letter topic */
+    int32_t acquired;               /* records that members hold */
+    int32_t retrying;               /* records that wait for another attempt */
+    int32_t archiving;              /* records that wait for the dead-letter topic */
+    struct share_outcomes outcomes; /* -1 from a leader of an older build */
+    enum share_obstacle obstacle;
 };
+
+/* Visits the loaded share-partitions that the shard leads. */
+void share_progress_walk(struct broker_shard *shard,
+                         void (*visit)(struct wire_string group_id, uint64_t raft_group_id,
+                                       const struct share_progress *progress, void *context),
+                         void *context);
 
 /* Embedded in its owner, which fills in the fields up to done and leaves the struct in place. */
 struct share_offset_call {
@@ -47,10 +58,15 @@ struct share_offset_call {
     /* For SHARE_OFFSET_RESET, borrowed: empty, or a valid state (share/records.h) whose finished
      * records and delivery counts the new one takes over. */
     struct wire_bytes state;
+    struct arena
+        *state_arena; /* for SHARE_OFFSET_DESCRIBE: gets the state, if it fits; may be NULL */
+    uint64_t member;  /* for SHARE_OFFSET_ACKNOWLEDGE */
+    bool is_added;    /* for SHARE_OFFSET_INITIALIZE: a new state begins at offset 0 */
     /* Called once, within eight seconds, and never from inside share_offset_call_start().  Errors:
      *   NONE
      *   UNKNOWN_TOPIC_OR_PARTITION  the topic is deleted
      *   POLICY_VIOLATION            share_state_bytes_max leaves no room for another state
+     *   INVALID_RECORD_STATE        the member does not hold the records
      *   COORDINATOR_NOT_AVAILABLE   no response in time; the action may still take effect */
     void (*done)(struct share_offset_call *call, enum wire_error error);
     struct share_progress progress; /* after the action, with NONE */

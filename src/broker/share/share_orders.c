@@ -3,7 +3,7 @@
  * share_orders.c -- serves the calls of share_offset_call.h at the leader of the partition.
  *
  * An order waits in its share-partition until the state is loaded, and then until its effect is
- * saved.  Its caller repeats it after every error but POLICY_VIOLATION.
+ * saved.  Its caller repeats it after every error that a repeat may mend.
  *
  * Locality: the shard of the partition.
  */
@@ -14,7 +14,7 @@
 #include <string.h>
 
 /* Limit for the orders of a share-partition, which pile up while its coordinator is away. */
-#define ORDERS_MAX 64
+#define ORDERS_MAX 256
 
 struct order {
     struct list_node node;
@@ -24,35 +24,54 @@ struct order {
     uint32_t from_broker_id;
     int64_t call_id; /* 0: nobody waits for the answer */
     int64_t start_offset;
+    uint64_t member;
     int32_t state_epoch;
+    bool wants_state;
     bool is_done; /* but for the flush */
     int32_t state_bytes;
     uint8_t state[];
 };
 
+static void answer(const struct order *order, enum wire_error error, bool has_state)
+{
+    static const struct share_progress none = {
+        .start_offset = -1, .lag = -1, .oldest_ms = -1, .leader_epoch = -1};
+    const struct share_partition *share = order->share;
+    const struct share_progress progress = has_state ? share_progress_of(share) : none;
+    struct wire_writer state;
+    wire_writer_init(&state, 0);
+    if (has_state && order->wants_state) {
+        share_state_encode_window((share_state){.raft_group_id = (int64_t)share->raft_group_id},
+                                  &share->window, &state);
+    }
+    const struct tell_shares_request body = {
+        .kind = SHARE_MESSAGE_ANSWER,
+        .call_id = order->call_id,
+        .error_code = (int16_t)error,
+        .value = {state.buf->data, (int32_t)state.buf->length_bytes},
+        .state_epoch = share->state_epoch,
+        .start_offset = progress.start_offset,
+        .lag = progress.lag,
+        .oldest_ms = progress.oldest_ms,
+        .leader_epoch = progress.leader_epoch,
+        .acquired = progress.acquired,
+        .retrying = progress.retrying,
+        .archiving = progress.archiving,
+        .accepted = progress.outcomes.of[SHARE_ACCEPTED],
+        .dead_letters = progress.outcomes.of[SHARE_DEAD_LETTER],
+        .dropped_by_attempts = progress.outcomes.of[SHARE_DROPPED_ATTEMPTS],
+        .dropped_by_retention = progress.outcomes.of[SHARE_DROPPED_RETENTION],
+        .dropped_by_compaction = progress.outcomes.of[SHARE_DROPPED_COMPACTION],
+        .skipped = progress.outcomes.of[SHARE_SKIPPED],
+        .obstacle = (int8_t)progress.obstacle};
+    share_message_send(share->shard, order->from_broker_id, &body);
+    wire_writer_free(&state);
+}
+
 static void finish(struct order *order, enum wire_error error, bool has_state)
 {
-    const struct share_partition *share = order->share;
-    const struct share_window *window = &share->window;
-    struct tell_shares_request answer = {.kind = SHARE_MESSAGE_ANSWER,
-                                         .call_id = order->call_id,
-                                         .error_code = (int16_t)error,
-                                         .state_epoch = share->state_epoch,
-                                         .start_offset = -1,
-                                         .lag = -1,
-                                         .oldest_ms = -1,
-                                         .leader_epoch = -1};
-    if (has_state) {
-        answer.start_offset = share_window_start_offset(window);
-        answer.lag = share_window_lag(window, share->lead.high_watermark);
-        answer.oldest_ms = answer.lag > 0 ? share->oldest.timestamp_ms : -1;
-        answer.leader_epoch = (int32_t)share->lead.term;
-        answer.acquired = (int32_t)window->counts.acquired;
-        answer.retrying = (int32_t)window->counts.retrying;
-        answer.archiving = (int32_t)window->counts.archiving;
-    }
     if (order->call_id != 0) {
-        share_message_send(share->shard, order->from_broker_id, &answer);
+        answer(order, error, has_state);
     }
     list_remove(&order->node);
     list_remove(&order->save.node);
@@ -69,6 +88,12 @@ static bool needs_state(const struct order *order)
     return order->action == SHARE_OFFSET_INITIALIZE || order->action == SHARE_OFFSET_RESET;
 }
 
+static enum wire_error error_without_state(const struct order *order)
+{
+    return order->action == SHARE_OFFSET_ACKNOWLEDGE ? WIRE_ERROR_INVALID_RECORD_STATE
+                                                     : WIRE_ERROR_NONE;
+}
+
 /* The state comes from another cluster, so none of it is saved here yet. */
 static void take_state(struct share_partition *share, struct wire_bytes value)
 {
@@ -77,7 +102,11 @@ static void take_state(struct share_partition *share, struct wire_bytes value)
     arena_init(&arena, SHARE_STATE_DECODED_BYTES_MAX);
     if (share_state_decode(&state, value, &arena) && state.start_offset >= 0) {
         uint64_t saved_version = share->window.saved_version;
-        share_state_restore(&state, &share->window);
+        (void)share_state_restore(&state, &share->window);
+        if (share->window.deferred.count > share->window.rules.deferred_max) {
+            share_window_reset(&share->window, state.start_offset); /* repeats, and loses none */
+        }
+        share_window_keep_members(&share->window, NULL, 0);
         share_window_truncate(&share->window, share->lead.high_watermark);
         share_window_follow_start(&share->window, share->lead.log_start_offset);
         share->window.saved_version = saved_version;
@@ -90,7 +119,11 @@ static void serve(struct share_partition *share, struct order *order)
 {
     bool replaces = order->action == SHARE_OFFSET_RESET || order->action == SHARE_OFFSET_DELETE;
     if (share->phase == SHARE_ABSENT && !needs_state(order)) {
-        finish(order, WIRE_ERROR_NONE, false);
+        finish(order, error_without_state(order), false);
+    } else if (order->action == SHARE_OFFSET_ACKNOWLEDGE &&
+               !share_locks_acknowledge(share, order->member,
+                                        (struct wire_bytes){order->state, order->state_bytes})) {
+        finish(order, WIRE_ERROR_INVALID_RECORD_STATE, false);
     } else if (replaces && order->state_epoch != share->state_epoch) {
         finish(order, WIRE_ERROR_FENCED_STATE_EPOCH, false);
     } else if (order->action == SHARE_OFFSET_DELETE) {
@@ -123,7 +156,8 @@ void share_orders_end(struct share_partition *share, enum wire_error error, bool
     list_for_each(&share->orders, node)
     {
         struct order *order = container_of(node, struct order, node);
-        finish(order, has_no_state && !needs_state(order) ? WIRE_ERROR_NONE : error, false);
+        finish(order, has_no_state && !needs_state(order) ? error_without_state(order) : error,
+               false);
     }
 }
 
@@ -162,7 +196,9 @@ void share_orders_take(struct broker_shard *shard, const struct share_message *m
                             .from_broker_id = message->from_broker_id,
                             .call_id = body->call_id,
                             .start_offset = body->start_offset,
+                            .member = (uint64_t)body->member,
                             .state_epoch = body->state_epoch,
+                            .wants_state = body->with_state,
                             .state_bytes = state_bytes};
     if (state_bytes > 0) {
         memcpy(order->state, body->value.data, (size_t)state_bytes);

@@ -17,6 +17,9 @@
 /* Beyond this the search by time gives the first offset of the batch. */
 #define UNPACK_BYTES_MAX (16u << 20)
 
+/* Limit for all share-partitions of a shard. */
+#define SHARD_DEFERRED_MAX 2000000
+
 /* ---- The window ---- */
 
 void share_partition_mark_due(struct share_partition *share)
@@ -46,6 +49,9 @@ struct share_configs share_configs_of(const struct broker_shard *shard, struct w
                 .backoff_max_ms =
                     group_config_number(config, GROUP_CONFIG_SHARE_BACKOFF_MAX, &bounds),
                 .has_dead_letters = may_have_dead_letters && topic.length > 0,
+                .stores_locks = cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
+                                CLUSTER_LEVEL_SHARE_LOCKS,
+                .orders_keys = group_config_orders_keys(config),
             },
         .dead_letter_topic = topic,
         .copies_records = group_config_number(config, GROUP_CONFIG_DEAD_LETTER_COPY, &bounds) != 0,
@@ -64,15 +70,30 @@ bool share_partition_leads(struct share_partition *share)
     return true;
 }
 
+static void count_deferred(struct share_partition *share, int64_t count)
+{
+    share->shard->shares->deferred_count += count - share->deferred_count;
+    share->deferred_count = count;
+}
+
 void share_partition_refresh(struct share_partition *share)
 {
     const struct share_configs configs = share_configs_of(share->shard, share->group->id);
+    bool stores_locks = configs.rules.stores_locks || share->window.rules.stores_locks;
+    int64_t room =
+        SHARD_DEFERRED_MAX - share->shard->shares->deferred_count + share->deferred_count;
     share->window.rules = configs.rules;
+    share->window.rules.stores_locks = stores_locks;
+    if (stores_locks && room > 0) {
+        share->window.rules.deferred_max =
+            (int32_t)(room < SHARE_DEFERRED_MAX ? room : SHARE_DEFERRED_MAX);
+    }
     share->reads_committed = configs.reads_committed;
     share_window_set_time(&share->window, (int64_t)(io_now_ns(share->shard->loop) / NS_PER_MS));
     if (share->phase == SHARE_READY) {
         share_window_follow_start(&share->window, share->lead.log_start_offset);
     }
+    count_deferred(share, share->window.deferred.count);
 }
 
 int64_t share_partition_visible_end(const struct share_partition *share)
@@ -85,18 +106,20 @@ static bool may_offer(const struct share_partition *share)
     return share->phase == SHARE_READY && share->window.saved_version >= share->first_version;
 }
 
-struct share_span share_partition_offer(const struct share_partition *share, int64_t records_max)
+struct share_span share_partition_offer(const struct share_partition *share, uint64_t member,
+                                        int64_t records_max)
 {
     if (!may_offer(share)) {
         return (struct share_span){0};
     }
-    return share_window_offer(&share->window, share_partition_visible_end(share), records_max,
-                              GAP_BYTES_MAX / (share->record_bytes + 1));
+    return share_window_offer(&share->window, member, share_partition_visible_end(share),
+                              records_max, GAP_BYTES_MAX / (share->record_bytes + 1));
 }
 
-bool share_partition_is_drained(const struct share_partition *share)
+bool share_partition_is_drained(const struct share_partition *share, uint64_t member)
 {
-    return may_offer(share) && share_partition_offer(share, 1).end_offset == 0;
+    return may_offer(share) && share_partition_offer(share, member, 1).end_offset == 0 &&
+           share_window_keys_wanted(&share->window, share_partition_visible_end(share)) < 0;
 }
 
 bool share_partition_await_save(struct share_partition *share, struct share_wait *wait)
@@ -105,6 +128,7 @@ bool share_partition_await_save(struct share_partition *share, struct share_wait
     if (wait->version <= share->window.saved_version) {
         return true;
     }
+    wait->deadline_ns = io_now_ns(share->shard->loop) + SHARE_SAVE_WAIT_NS;
     list_append(&share->saves, &wait->node);
     return false;
 }
@@ -166,8 +190,12 @@ static void place(struct share_partition *share)
 static void serve_fetches(struct share_partition *share)
 {
     struct list_node *node = share->fetches.head.next;
-    while (node != &share->fetches.head && share_partition_offer(share, 1).end_offset > 0) {
+    while (node != &share->fetches.head) {
         struct share_wait *wait = container_of(node, struct share_wait, node);
+        if (share_partition_offer(share, wait->member, 1).end_offset == 0) {
+            node = share->window.counts.inherited > 0 ? node->next : &share->fetches.head;
+            continue;
+        }
         struct list_node mark;
         list_append(container_of(node->next, struct list, head), &mark);
         wait->wake(wait, WIRE_ERROR_NONE);
@@ -181,11 +209,12 @@ static void wake_saves(struct share_partition *share)
     struct list_node *node;
     while ((node = list_first(&share->saves)) != NULL) {
         struct share_wait *wait = container_of(node, struct share_wait, node);
-        if (wait->version > share->window.saved_version) {
+        bool is_saved = wait->version <= share->window.saved_version;
+        if (!is_saved && io_now_ns(share->shard->loop) < wait->deadline_ns) {
             break;
         }
         list_remove(node);
-        wait->wake(wait, WIRE_ERROR_NONE);
+        wait->wake(wait, is_saved ? WIRE_ERROR_NONE : WIRE_ERROR_REQUEST_TIMED_OUT);
     }
 }
 
@@ -202,17 +231,18 @@ static void advance(struct share_partition *share)
         return;
     }
     wake_saves(share);
+    share_keys_supply(share);
     serve_fetches(share);
     dead_letters_write(share);
     if (share->window.version != share->window.saved_version && share->store.record == NULL) {
         share_store_start(share, SHARE_STORE_WRITE);
     }
     share_gauges_add_totals(share);
-    if (share->window.due_ms == INT64_MAX) {
+    int64_t next_ms = share_window_next_ms(&share->window);
+    if (next_ms == INT64_MAX) {
         io_timer_stop(share->shard->loop, &share->timer);
     } else {
-        io_timer_start(share->shard->loop, &share->timer,
-                       (uint64_t)share->window.due_ms * NS_PER_MS);
+        io_timer_start(share->shard->loop, &share->timer, (uint64_t)next_ms * NS_PER_MS);
     }
 }
 
@@ -255,6 +285,7 @@ static struct share_group *make_group(struct broker_shard *shard, struct wire_st
         shard->shares = memory_allocate_zeroed(sizeof *shard->shares);
         shard->shares->shard = shard;
         map_init(&shard->shares->groups);
+        map_init(&shard->shares->indexed_batches);
         list_init(&shard->shares->partitions);
         list_init(&shard->shares->due);
         io_timer_init(&shard->shares->gauges_timer, NULL);
@@ -310,6 +341,7 @@ bool share_partition_end_read(struct share_partition *share)
         return share->phase != SHARE_GONE;
     }
     share->shard->shares->pending_count--;
+    share_keys_free(share);
     share_window_free(&share->window);
     memory_free(share);
     return false;
@@ -331,6 +363,8 @@ void share_partition_drop(struct share_partition *share, enum wire_error error)
     share->phase = SHARE_GONE;
     share->read_count++;
     share_store_cancel(share);
+    share_locks_cancel(share);
+    count_deferred(share, 0);
     dead_letters_cancel(share);
     share_gauges_add_totals(share);
     io_timer_stop(share->shard->loop, &share->timer);
@@ -408,6 +442,7 @@ static void free_shares(struct broker_shard *shard)
 {
     if (shard->shares != NULL) {
         map_free(&shard->shares->groups);
+        share_trim_forget(shard->shares);
         memory_free(shard->shares->claim.acquired);
         memory_free(shard->shares);
     }

@@ -25,6 +25,9 @@
 #include "broker/state/line_limit.h"
 #include "share/table.h"
 
+/* Outlasts the election of a share coordinator. */
+#define SHARE_SAVE_WAIT_NS (10 * NS_PER_SECOND)
+
 enum share_phase { SHARE_LOADING, SHARE_ABSENT, SHARE_READY, SHARE_DELETING, SHARE_GONE };
 
 /* The share-partitions of a shard.  Made with the first one. */
@@ -35,9 +38,12 @@ struct share_shard {
     struct list due;
     struct io_timer gauges_timer;
     struct line_limit lines;
-    struct share_claim claim; /* for the fetch that is being served */
-    int64_t sequence;         /* of the newest store */
-    uint32_t pending_count;   /* share-partitions that are not freed, and a creation of the topic */
+    struct share_claim claim;   /* for the fetch that is being served */
+    struct map indexed_batches; /* share_trim.c */
+    size_t indexed_bytes;
+    int64_t deferred_count;
+    int64_t sequence;       /* of the newest store */
+    uint32_t pending_count; /* share-partitions that are not freed, and a creation of the topic */
     bool is_creating_topic;
 };
 
@@ -87,6 +93,12 @@ struct share_partition {
     } oldest;
     struct dead_letters *dead_letters; /* NULL: none are being written */
     int64_t dead_letters_retry_ms;
+    int64_t dead_letters_offset; /* at which the next round begins */
+    enum share_obstacle dead_letters_obstacle;
+    int64_t deferred_count;  /* its part of the shard's */
+    struct share_keys *keys; /* NULL without the order of keys */
+    struct share_call members_call;
+    bool asks_for_members;
 };
 
 /* ---- share_partition.c ---- */
@@ -111,11 +123,13 @@ void share_partition_drop(struct share_partition *share, enum wire_error error);
 bool share_partition_end_read(struct share_partition *share);
 /* Returns the end of the offsets that the group's isolation level shows. */
 int64_t share_partition_visible_end(const struct share_partition *share);
-/* Returns the offsets to read for a fetch, or an empty span. */
-struct share_span share_partition_offer(const struct share_partition *share, int64_t records_max);
+/* Returns the offsets to read for a fetch, or an empty span.  member 0: any member. */
+struct share_span share_partition_offer(const struct share_partition *share, uint64_t member,
+                                        int64_t records_max);
 /* Returns true when the state is loaded, and offers nothing. */
-bool share_partition_is_drained(const struct share_partition *share);
-/* Returns true when all changes are saved.  Otherwise wakes the wait when they are. */
+bool share_partition_is_drained(const struct share_partition *share, uint64_t member);
+/* Returns true when all changes are saved.  Otherwise wakes the wait when they are, or with
+ * REQUEST_TIMED_OUT. */
 bool share_partition_await_save(struct share_partition *share, struct share_wait *wait);
 
 /* ---- share_store.c ---- */
@@ -134,8 +148,38 @@ void share_orders_end(struct share_partition *share, enum wire_error error, bool
 /* ---- share_gauges.c ---- */
 
 void share_gauges_start(struct share_shard *shares);
-/* Moves the window's totals into the shard's counters. */
+/* Moves the window's totals into the shard's counters, and logs drops. */
 void share_gauges_add_totals(struct share_partition *share);
+struct share_progress share_progress_of(const struct share_partition *share);
+/* Allows one line a minute for each group and cause. */
+bool share_may_log(const struct share_partition *share, const char *cause);
+
+/* ---- share_locks.c ---- */
+
+/* Asks the group's coordinator whether the members of inherited locks are still there. */
+void share_locks_check(struct share_partition *share);
+void share_locks_cancel(struct share_partition *share);
+/* Sends the item's acknowledgements to the present leader, and wakes item->save.  Returns false
+ * when it cannot.  The owner may cancel item->forward instead. */
+bool share_locks_forward(const struct share_scatter *request, struct share_item *item);
+/* Returns false unless the member has inherited locks for all forwarded acknowledgements. */
+bool share_locks_acknowledge(struct share_partition *share, uint64_t member,
+                             struct wire_bytes forwarded);
+
+/* ---- share_keys.c ---- */
+
+/* Gives the window the keys that it needs, or begins to read them. */
+void share_keys_supply(struct share_partition *share);
+bool share_keys_are_unreadable(const struct share_partition *share);
+/* No read may be under way. */
+void share_keys_free(struct share_partition *share);
+
+/* ---- share_trim.c ---- */
+
+/* May replace a single batch by one that has only the records of the span. */
+void share_trim(struct share_partition *share, const struct wire_batch *head,
+                struct share_span span, struct log_fetched *fetched);
+void share_trim_forget(struct share_shard *shares);
 
 /* ---- dead_letters.c ---- */
 

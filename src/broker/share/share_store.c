@@ -68,8 +68,11 @@ static bool load(struct share_partition *share, struct wire_bytes value)
     arena_init(&arena, SHARE_STATE_DECODED_BYTES_MAX);
     bool is_valid = share_state_decode(&state, value, &arena);
     if (is_valid && state.start_offset >= 0) {
+        share->window.rules.stores_locks = state.window.length > 0; /* the metadata may lag */
         share_partition_refresh(share);
-        share_state_restore(&state, &share->window);
+        is_valid = share_state_restore(&state, &share->window);
+    }
+    if (is_valid && state.start_offset >= 0) {
         share_window_truncate(&share->window, share->lead.high_watermark);
         share->state_epoch = state.state_epoch;
         share->created_ms = state.create_timestamp;
@@ -137,7 +140,7 @@ static struct buf *encode(struct share_partition *share, int32_t *key_bytes)
     share_key_encode(&key, &writer);
     *key_bytes = (int32_t)wire_writer_length(&writer);
     if (share->phase == SHARE_READY) {
-        share_state_encode_window(state, &share->window, &writer);
+        share_state_encode_change(state, &share->window, &writer);
     } else {
         share_state_encode(&state, &writer);
     }

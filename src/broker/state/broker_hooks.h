@@ -55,6 +55,8 @@ struct broker_hooks {
     void (*send_leader_calls)(struct broker_shard *shard, const struct leader_call_batch *batch);
     /* Passes a store to the coordinator of share state, on the shard of its partition. */
     void (*store_share_state)(struct broker_shard *shard, const struct share_message *message);
+    /* Has the coordinator of a share group name its members, likewise. */
+    void (*list_share_members)(struct broker_shard *shard, const struct share_message *message);
     /* Calls the leader of the schema registry (coordinator/registry_call.h). */
     void (*call_registry)(struct broker_shard *shard, const struct call_registry_request *request,
                           void (*done)(void *context,

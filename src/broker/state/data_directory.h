@@ -45,7 +45,8 @@
 #define DATA_FORMAT_OWNERSHIP 9        /* the same */
 #define DATA_FORMAT_BACKUP_DEFAULTS 10 /* the same */
 #define DATA_FORMAT_ORIGINS 11         /* the same */
-#define DATA_FORMAT_NEWEST DATA_FORMAT_ORIGINS
+#define DATA_FORMAT_SHARE_LOCKS 12     /* the same */
+#define DATA_FORMAT_NEWEST DATA_FORMAT_SHARE_LOCKS
 
 /* A broker that founded the controller group, with the directory that it had then. */
 struct data_directory_founder {

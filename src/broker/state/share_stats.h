@@ -30,6 +30,7 @@ struct share_stats {
     struct counter timed_out;
     struct counter dropped;
     struct counter overtaken;
+    struct counter compacted;
     struct counter dead_letters;
     struct counter state_writes;
 };

@@ -96,27 +96,46 @@ bool restore_commits(struct restore *restore)
 
 /* ---- Share groups ---- */
 
-static bool restore_state(struct restore *restore, const struct restore_entry *entry)
+/* Writes the state with its checkpoint.  Returns its start offset, or -1 without a state. */
+static int64_t join_state(const struct map *newest, const struct restore_entry *entry,
+                          struct wire_writer *whole)
 {
-    share_key key;
     share_state state;
     struct arena arena;
+    struct buf *key = share_checkpoint_key(entry->key);
+    const struct restore_entry *checkpoint = map_get_bytes(newest, key->data, key->length_bytes);
+    buf_release(key);
     arena_init(&arena, SHARE_STATE_DECODED_BYTES_MAX);
-    bool has_state = share_key_decode(&key, entry->key) &&
-                     share_state_decode(&state, entry->value, &arena) && state.start_offset >= 0;
+    bool is_valid = share_state_decode(&state, entry->value, &arena);
+    if (is_valid && checkpoint != NULL) {
+        share_state_join(&state, checkpoint->value);
+    }
+    if (is_valid) {
+        share_state_encode(&state, whole);
+    }
     arena_free(&arena);
+    return is_valid ? state.start_offset : -1;
+}
+
+static bool restore_state(struct restore *restore, const struct map *newest,
+                          const struct restore_entry *entry, struct wire_writer *whole)
+{
+    share_key key;
+    int64_t start_offset =
+        share_key_decode(&key, entry->key) ? join_state(newest, entry, whole) : -1;
     const struct cluster_topic *old =
-        has_state ? cluster_topic_find_id(restore->old, &key.topic_id) : NULL;
+        start_offset >= 0 ? cluster_topic_find_id(restore->old, &key.topic_id) : NULL;
     const struct restored_topic *topic =
         old != NULL ? map_get_bytes(&restore->topics_by_old_name, old->name, old->name_length)
                     : NULL;
     if (topic == NULL || (uint32_t)key.partition >= old->partition_count) {
         return true;
     }
-    struct group_offset item = {.topic = topic->name,
-                                .partition = key.partition,
-                                .offset = state.start_offset,
-                                .share_state = entry->value};
+    struct group_offset item = {
+        .topic = topic->name,
+        .partition = key.partition,
+        .offset = start_offset,
+        .share_state = {whole->buf->data, (int32_t)whole->buf->length_bytes}};
     struct group_offsets offsets = {.group = key.group_id, .items = &item, .count = 1};
     int32_t coordinator = -1;
     restore->share_count++;
@@ -131,7 +150,10 @@ static bool restore_states(struct restore *restore, const struct map *newest)
     size_t position = 0;
     for (const struct restore_entry *entry;
          is_good && (entry = map_next(newest, &position)) != NULL;) {
-        is_good = restore_state(restore, entry);
+        struct wire_writer whole;
+        wire_writer_init(&whole, 256);
+        is_good = restore_state(restore, newest, entry, &whole);
+        wire_writer_free(&whole);
     }
     return is_good;
 }

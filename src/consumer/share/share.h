@@ -25,7 +25,8 @@ struct share_task {
     bool deletes;
     struct share_task_partition {
         int32_t index;
-        bool is_done; /* set by the host; the table repeats the others */
+        bool is_added; /* after the group began to read the topic, so it begins at offset 0 */
+        bool is_done;  /* set by the host; the table repeats the others */
     } * partitions;
     int32_t partition_count;
     void *host_state;
@@ -51,8 +52,14 @@ void share_heartbeat(struct consumer_table *table, struct modern_heartbeat *hear
 /* Does for a share group what modern_describe() does. */
 enum wire_error share_describe(const struct consumer_table *table, struct wire_string group_id,
                                struct arena *arena, struct modern_group_view *view);
+/* Returns false when no share group has this id. */
+bool share_walk_members(const struct consumer_table *table, struct wire_string group_id,
+                        void (*visit)(struct wire_string member_id, void *context), void *context);
 
 /* ---- State ---- */
+
+/* Call this after topics have changed.  A group without members then claims new partitions too. */
+void share_follow_topics(struct consumer_table *table);
 
 /* Lists the partitions of existing topics in which the group may have state; none for any other
  * group.  Returns UNKNOWN_SERVER_ERROR when the arena is exhausted. */

@@ -106,6 +106,20 @@ enum wire_error share_describe(const struct consumer_table *table, struct wire_s
     return modern_describe_kind(table, &share_kind, group_id, arena, view);
 }
 
+bool share_walk_members(const struct consumer_table *table, struct wire_string group_id,
+                        void (*visit)(struct wire_string member_id, void *context), void *context)
+{
+    const struct consumer_group *group = consumer_group_find(table, group_id);
+    if (group == NULL || group->kind != &share_kind) {
+        return false;
+    }
+    list_for_each(&group->modern->members, node)
+    {
+        visit(consumer_text_view(&modern_member_at(node)->id), context);
+    }
+    return true;
+}
+
 const struct group_kind share_kind = {
     .type = CONSUMER_TYPE_SHARE,
     .name = "share",

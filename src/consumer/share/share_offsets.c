@@ -175,6 +175,7 @@ void share_claim_partitions(struct consumer_table *table, struct share_change *c
     if (group == NULL) {
         return;
     }
+    share_claim_added(group);
     for (int32_t i = 0; i < change->offset_count; i++) {
         struct consumer_offset *offset = &change->offsets[i];
         struct modern_topic found;
@@ -183,6 +184,10 @@ void share_claim_partitions(struct consumer_table *table, struct share_change *c
             struct share_topic *topic =
                 share_topic_make(group, &found.id, found.name, found.partition_count);
             topic->partitions[offset->partition] = SHARE_PARTITION_CLAIMED;
+            if (topic->partitions[topic->partition_count - 1] == SHARE_PARTITION_UNUSED) {
+                /* Tells the next coordinator that no partition up to here was added. */
+                topic->partitions[topic->partition_count - 1] = SHARE_PARTITION_CLAIMED;
+            }
             offset->error = WIRE_ERROR_NONE;
             share_note_topics(group);
         }
@@ -250,13 +255,15 @@ static bool is_gone(const struct share_topic *topic)
 {
     const struct modern_host *host = &topic->group->table->modern_host;
     struct modern_topic found;
-    return !host->topic_by_id(host->owner, &topic->id, &found);
+    return !host->topic_by_id(host->owner, &topic->id, &found) &&
+           topic->group->modern->member_count == 0;
 }
 
 /* A group keeps its place in a topic for as long as the topic exists, as in Kafka. */
 bool share_may_expire(struct consumer_group *group)
 {
     if (modern_metadata_version(group->table) != 0 && !group->table->doubts_metadata) {
+        share_claim_added(group);
         share_remove_topics(group, is_gone);
     }
     return group->share->topics.count == 0 && list_is_empty(&group->share->waiters);

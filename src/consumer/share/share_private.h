@@ -29,6 +29,8 @@ enum share_readiness {
     SHARE_PARTITION_UNUSED,
     SHARE_PARTITION_CLAIMED, /* may have state */
     SHARE_PARTITION_READY,   /* has state, and may be assigned */
+    /* Like CLAIMED, but begins at offset 0.  Not stored: it lies behind the stored partitions. */
+    SHARE_PARTITION_ADDED,
 };
 
 /* A topic in which the group may have state. */
@@ -46,10 +48,11 @@ struct share_topic {
 };
 
 struct share_group {
-    struct map topics;     /* id -> struct share_topic */
-    struct list waiters;   /* requests that wait until no topic is being deleted */
-    int32_t claimed_epoch; /* the group's epoch when its subscriptions were last claimed */
-    bool has_work;         /* some topic may need a task */
+    struct map topics;         /* id -> struct share_topic */
+    struct list waiters;       /* requests that wait until no topic is being deleted */
+    int32_t claimed_epoch;     /* the group's epoch when its subscriptions were last claimed */
+    uint64_t followed_version; /* of the metadata, when added partitions were last claimed */
+    bool has_work;             /* some topic may need a task */
     bool has_unwritten_topics;
 };
 
@@ -73,6 +76,8 @@ void share_remove_topics(struct consumer_group *group,
                          bool (*is_over)(const struct share_topic *topic));
 /* Notes that the record of the topics has changed, and that tasks may be due. */
 void share_note_topics(struct consumer_group *group);
+/* Claims the partitions that known topics have gained, and topics that were made anew. */
+void share_claim_added(struct consumer_group *group);
 /* Takes the results of tasks, claims the subscribed partitions, and starts the tasks that are due.
  */
 void share_advance_topics(struct consumer_group *group);

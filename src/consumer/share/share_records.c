@@ -93,7 +93,8 @@ static int compare_topics(const void *left, const void *right)
                   &(*(const struct share_topic *const *)right)->id, sizeof(struct uuid));
 }
 
-/* Appends the partitions of the topic that have this readiness, if there are any. */
+/* Appends the partitions of the topic that have this readiness, if there are any.  The list ends
+ * before the first added partition, so the next coordinator takes the same ones for added. */
 static void list_partitions(struct arena *arena, const struct share_topic *topic,
                             enum share_readiness readiness,
                             struct share_group_topics_record_topic_partitions *rows,
@@ -103,12 +104,16 @@ static void list_partitions(struct arena *arena, const struct share_topic *topic
     *row = (struct share_group_topics_record_topic_partitions){
         topic->id, consumer_text_view(&topic->name),
         arena_allocate_array(arena, (size_t)topic->partition_count, sizeof(int32_t)), 0};
-    for (int32_t i = 0; i < topic->partition_count; i++) {
+    int32_t count = 0;
+    while (count < topic->partition_count && topic->partitions[count] != SHARE_PARTITION_ADDED) {
+        count++;
+    }
+    for (int32_t i = 0; i < count; i++) {
         if (topic->partitions[i] == readiness) {
             row->partitions[row->partitions_count++] = i;
         }
     }
-    *row_count += row->partitions_count > 0;
+    *row_count += row->partitions_count > 0 || (count == 0 && readiness == SHARE_PARTITION_CLAIMED);
 }
 
 /* The same topics give the same bytes on every coordinator. */

@@ -2,7 +2,7 @@
  *
  * share_topics.c -- has the state of a share group made in its partitions, and deleted there.
  *
- * The log names a partition before a task makes its state, and names a deletion before a task
+ * The log names a topic before a task makes its state, and names a deletion before a task
  * begins it.  So the next coordinator finds all state, and completes every deletion.
  *
  * Locality: the shard of the partition.
@@ -88,6 +88,66 @@ void share_remove_topics(struct consumer_group *group,
     memory_free(over);
 }
 
+static void claim_behind(struct consumer_group *group, const struct modern_topic *found)
+{
+    struct share_topic *topic = share_topic_make(group, &found->id, found->name, 0);
+    int32_t first = topic->partition_count;
+    if (!topic->is_deleting && first < found->partition_count) {
+        (void)share_topic_make(group, &found->id, found->name, found->partition_count);
+        memset(topic->partitions + first, SHARE_PARTITION_ADDED,
+               (size_t)(found->partition_count - first));
+        share_note_topics(group);
+    }
+}
+
+/* The successor of a deleted topic takes its place. */
+static bool is_replaced(const struct share_topic *topic)
+{
+    const struct consumer_table *table = topic->group->table;
+    struct modern_topic found;
+    return !topic->is_deleting &&
+           table->modern_host.topic_by_name(table->modern_host.owner,
+                                            consumer_text_view(&topic->name), &found) &&
+           !uuid_equal(&found.id, &topic->id);
+}
+
+void share_claim_added(struct consumer_group *group)
+{
+    const struct modern_host *host = &group->table->modern_host;
+    struct share_group *share = group->share;
+    if (share->followed_version == modern_metadata_version(group->table)) {
+        return;
+    }
+    struct modern_topic *found = memory_allocate(share->topics.count * sizeof *found);
+    size_t count = 0;
+    size_t position = 0;
+    const struct share_topic *topic;
+    while ((topic = map_next(&share->topics, &position)) != NULL) {
+        count += !topic->is_deleting &&
+                 host->topic_by_name(host->owner, consumer_text_view(&topic->name), &found[count]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        claim_behind(group, &found[i]);
+    }
+    memory_free(found);
+    if (!group->table->doubts_metadata) {
+        share_remove_topics(group, is_replaced);
+        share->followed_version = modern_metadata_version(group->table);
+    }
+}
+
+void share_follow_topics(struct consumer_table *table)
+{
+    size_t position = 0;
+    struct consumer_group *group;
+    while (table->type_counts[CONSUMER_TYPE_SHARE] > 0 &&
+           (group = map_next(&table->groups, &position)) != NULL) {
+        if (group->kind == &share_kind && group->state != CONSUMER_GROUP_DEAD) {
+            consumer_group_wake_at(group, table->now_ms);
+        }
+    }
+}
+
 static void claim_subscribed(struct consumer_group *group)
 {
     const struct modern_host *host = &group->table->modern_host;
@@ -141,10 +201,18 @@ static void take_result(struct share_topic *topic)
     task->partitions = NULL;
 }
 
+static bool is_subscribed(const struct share_topic *topic)
+{
+    struct wire_string name = consumer_text_view(&topic->name);
+    return map_get_bytes(&topic->group->modern->names, name.data, (size_t)name.length) != NULL;
+}
+
 static bool is_due(const struct share_topic *topic, int32_t partition)
 {
     return topic->is_deleting ? topic->partitions[partition] != SHARE_PARTITION_UNUSED
-                              : topic->partitions[partition] == SHARE_PARTITION_CLAIMED;
+                              : topic->partitions[partition] == SHARE_PARTITION_ADDED ||
+                                    (topic->partitions[partition] == SHARE_PARTITION_CLAIMED &&
+                                     is_subscribed(topic));
 }
 
 static int32_t count_due(const struct share_topic *topic)
@@ -161,15 +229,11 @@ static bool is_deleted(const struct share_topic *topic)
     return topic->is_deleting && topic->task.partitions == NULL && count_due(topic) == 0;
 }
 
-/* Only a deletion, or a subscriber of the topic, needs a task. */
 static bool needs_task(const struct share_topic *topic)
 {
     const struct modern_host *host = &topic->group->table->modern_host;
-    const struct map *names = &topic->group->modern->names;
     struct modern_topic found;
-    return (topic->is_deleting ||
-            (host->topic_by_id(host->owner, &topic->id, &found) &&
-             map_get_bytes(names, found.name.data, (size_t)found.name.length) != NULL)) &&
+    return (topic->is_deleting || host->topic_by_id(host->owner, &topic->id, &found)) &&
            count_due(topic) > 0;
 }
 
@@ -185,7 +249,8 @@ static void start_task(struct share_topic *topic)
     };
     for (int32_t i = 0; i < topic->partition_count; i++) {
         if (is_due(topic, i)) {
-            task->partitions[task->partition_count++] = (struct share_task_partition){i, false};
+            task->partitions[task->partition_count++] = (struct share_task_partition){
+                .index = i, .is_added = topic->partitions[i] == SHARE_PARTITION_ADDED};
         }
     }
     topic->is_task_away = true;
@@ -246,6 +311,7 @@ void share_advance_topics(struct consumer_group *group)
         take_results(group);
     }
     modern_update_epoch(group->modern);
+    share_claim_added(group);
     if (share->claimed_epoch != group->modern->epoch) {
         claim_subscribed(group);
     }

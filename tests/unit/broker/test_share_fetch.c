@@ -87,7 +87,7 @@ static void fetch(struct bench *bench, bool accepts)
                                        .acknowledgements = &first,
                                        .acknowledgement_count = accepts,
                                        .fetches = true};
-    scatter->owner = 1;
+    scatter->holder = (struct share_holder){1, 1};
     scatter->first = bench->item;
     scatter->records_max = 1;
     scatter->bytes_max = 1 << 20;

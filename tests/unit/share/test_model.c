@@ -134,8 +134,9 @@ static void take_claim(struct play *play, const struct share_claim *claim, int64
         for (int64_t offset = at->first_offset; offset <= at->last_offset; offset++, total++) {
             struct record *record = &play->records[offset];
             assert_true(record->fate == NEW || is_ready(play, record));
-            *record = (struct record){HELD, claim->owner, play->now_ms + play->window.rules.lock_ms,
-                                      record->count + 1, false};
+            *record = (struct record){HELD, claim->holder.owner,
+                                      play->now_ms + play->window.rules.lock_ms, record->count + 1,
+                                      false};
             assert_int_equal(at->delivery_count, record->count);
             has_last_attempt |=
                 record->count == play->window.rules.delivery_count_limit && record->count > 2;
@@ -150,7 +151,7 @@ static void fetch(struct play *play)
     int64_t records_max = 1 + draw(play, 12);
     int64_t next = next_to_deliver(play);
     struct share_span span =
-        share_window_offer(&play->window, play->log_end, records_max, draw(play, 9));
+        share_window_offer(&play->window, 0, play->log_end, records_max, draw(play, 9));
     assert_int_equal(span.end_offset > 0 ? span.first_offset : play->log_end, next);
     assert_true(span.end_offset <= play->log_end);
     if (span.end_offset == 0) {
@@ -158,16 +159,16 @@ static void fetch(struct play *play)
     }
     span.end_offset += draw(play, 1 + (play->log_end - span.end_offset) % 5); /* a whole batch */
     if (draw(play, 10) == 0) {
-        share_window_skip(&play->window, span);
+        share_window_skip(&play->window, span, SHARE_SKIPPED);
         for (int64_t offset = span.first_offset; offset < span.end_offset; offset++) {
             struct record *record = &play->records[offset];
             record->fate = record->fate <= AVAILABLE ? FINISHED : record->fate;
         }
         return;
     }
-    struct share_claim claim = {.owner = 1 + (uint64_t)draw(play, OWNERS),
-                                .records_left = records_max,
-                                .is_exact = draw(play, 2) == 0};
+    uint64_t owner = 1 + (uint64_t)draw(play, OWNERS);
+    struct share_claim claim = {
+        .holder = {owner, owner}, .records_left = records_max, .is_exact = draw(play, 2) == 0};
     int64_t middle = next + 1 + draw(play, span.end_offset - next);
     share_window_acquire(&play->window, &claim, (struct share_span){next, middle});
     share_window_acquire(&play->window, &claim, (struct share_span){middle, span.end_offset});
@@ -230,7 +231,9 @@ static void acknowledge(struct play *play)
         return;
     }
     assert_true(share_acknowledgements_check(list, count) >= 0);
-    assert_int_equal(share_window_acknowledge(&play->window, owner, list, count), error);
+    assert_int_equal(
+        share_window_acknowledge(&play->window, (struct share_holder){owner, owner}, list, count),
+        error);
     if (error == WIRE_ERROR_NONE) {
         memcpy(play->records, after, sizeof after);
     }
@@ -278,7 +281,7 @@ static void change_leader(struct play *play)
     assert_true(share_state_decode(
         &state, (struct wire_bytes){play->stored->data, (int32_t)play->stored->length_bytes},
         &arena));
-    share_state_restore(&state, &play->window);
+    assert_true(share_state_restore(&state, &play->window));
     arena_free(&arena);
     bool is_behind_all = true;
     for (int64_t offset = OFFSETS; offset-- > 0;) {
@@ -300,7 +303,12 @@ static void finish_early(struct play *play)
     if (deletes) {
         share_window_follow_start(&play->window, end);
     } else {
-        share_window_archive(&play->window, (struct share_span){0, end});
+        struct share_letter letters[SHARE_LETTERS_MAX];
+        uint32_t count = share_window_list_letters(&play->window, 0, letters);
+        while (count > 0 && letters[count - 1].offset >= end) {
+            count--;
+        }
+        share_window_archive(&play->window, letters, count);
     }
     for (struct record *record = play->records; record != play->records + end; record++) {
         if (deletes || (record->fate == ARCHIVING && !record->is_unsaved)) {

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #define OWNER 7
+#define HOLDER ((struct share_holder){OWNER, OWNER})
 
 static int set_up(void **state)
 {
@@ -32,7 +33,7 @@ static int tear_down(void **state)
 /* Acquires from a log of one batch, and returns the number of records. */
 static int64_t take(struct share_window *window, int64_t log_end)
 {
-    struct share_claim claim = {.owner = OWNER};
+    struct share_claim claim = {.holder = HOLDER};
     window->saved_version = window->version;
     share_window_acquire(window, &claim, (struct share_span){0, log_end});
     memory_free(claim.acquired);
@@ -46,7 +47,7 @@ static void test_a_poison_record_gets_ever_fewer_neighbours(void **state)
         assert_int_equal(take(*state, 15), sizes[i]);
         share_window_release(*state, OWNER);
     }
-    assert_int_equal(((struct share_window *)*state)->totals.dropped, 1);
+    assert_int_equal(((struct share_window *)*state)->outcomes.of[SHARE_DROPPED_ATTEMPTS], 1);
 }
 
 static void test_the_largest_state_is_bounded_and_can_be_read(void **state)
@@ -60,7 +61,7 @@ static void test_the_largest_state_is_bounded_and_can_be_read(void **state)
     }
     const struct share_acknowledgement all = {0, SHARE_UNFINISHED_MAX - 1, types,
                                               SHARE_UNFINISHED_MAX};
-    assert_int_equal(share_window_acknowledge(window, OWNER, &all, 1), WIRE_ERROR_NONE);
+    assert_int_equal(share_window_acknowledge(window, HOLDER, &all, 1), WIRE_ERROR_NONE);
     struct wire_writer writer;
     struct arena arena;
     share_state read;
@@ -80,12 +81,12 @@ static void test_an_offer_ends_before_a_long_stretch_of_other_records(void **sta
     const struct share_acknowledgement list[] = {{0, 0, &release, 1}, {50, 50, &release, 1}};
     struct share_window *window = *state;
     assert_int_equal(take(window, 60), 60);
-    assert_int_equal(share_window_acknowledge(window, OWNER, list, 2), WIRE_ERROR_NONE);
+    assert_int_equal(share_window_acknowledge(window, HOLDER, list, 2), WIRE_ERROR_NONE);
     window->saved_version = window->version;
-    assert_int_equal(share_window_offer(window, 70, 500, 48).end_offset, 1);
-    assert_int_equal(share_window_offer(window, 70, 500, 49).end_offset, 70);
-    assert_int_equal(share_window_offer(window, 70, 3, 49).end_offset, 61);
-    assert_int_equal(share_window_offer(window, 50, 500, 49).end_offset, 1);
+    assert_int_equal(share_window_offer(window, 0, 70, 500, 48).end_offset, 1);
+    assert_int_equal(share_window_offer(window, 0, 70, 500, 49).end_offset, 70);
+    assert_int_equal(share_window_offer(window, 0, 70, 3, 49).end_offset, 61);
+    assert_int_equal(share_window_offer(window, 0, 50, 500, 49).end_offset, 1);
 }
 
 static void test_a_window_follows_both_ends_of_its_log(void **state)
@@ -96,9 +97,9 @@ static void test_a_window_follows_both_ends_of_its_log(void **state)
     share_window_truncate(window, 8);
     assert_int_equal(take(window, 10), 2);
     share_window_follow_start(window, 4);
-    assert_int_equal(window->totals.overtaken, 4);
+    assert_int_equal(window->outcomes.of[SHARE_DROPPED_RETENTION], 4);
     share_window_follow_start(window, 30);
-    assert_int_equal(window->totals.overtaken, 30);
+    assert_int_equal(window->outcomes.of[SHARE_DROPPED_RETENTION], 30);
     assert_int_equal(share_window_start_offset(window), 30);
 }
 

@@ -22,6 +22,7 @@ typedef struct describe_share_group_offsets_response_partition described_partiti
 struct group_item {
     struct coordinator_item item; /* first */
     const asked_group *asked;
+    bool wants_state;
     struct modern_assignment listed; /* its partitions have the calls, in this order */
     struct share_offset_calls calls;
 };
@@ -49,11 +50,19 @@ static void describe_partition(const struct share_offset_item *item, bool wants_
     described->start_offset = progress->start_offset;
     described->leader_epoch = progress->leader_epoch;
     described->lag = progress->lag;
+    described->state = item->call.state;
     if (wants_progress) {
         described->oldest_timestamp_ms = progress->oldest_ms;
         described->acquired = progress->acquired;
         described->retrying = progress->retrying;
         described->archiving = progress->archiving;
+        described->accepted = progress->outcomes.of[SHARE_ACCEPTED];
+        described->dead_letters = progress->outcomes.of[SHARE_DEAD_LETTER];
+        described->dropped_by_attempts = progress->outcomes.of[SHARE_DROPPED_ATTEMPTS];
+        described->dropped_by_retention = progress->outcomes.of[SHARE_DROPPED_RETENTION];
+        described->dropped_by_compaction = progress->outcomes.of[SHARE_DROPPED_COMPACTION];
+        described->skipped = progress->outcomes.of[SHARE_SKIPPED];
+        described->obstacle = (int8_t)progress->obstacle;
     }
 }
 
@@ -79,12 +88,16 @@ static bool describe_group(struct describe_work *work, const struct group_item *
     const struct share_offset_item *item = from->calls.items;
     for (int32_t i = 0; i < topic_count; i++) {
         const struct modern_topic_partitions *topic = &from->listed.topics[i];
-        if (from->asked->topics_count >= 0 || access_allows(request, ACCESS_TOPIC, topic->topic)) {
-            group->topics[group->topics_count++] = (described_topic){
-                topic->topic, topic->topic_id, partitions, topic->partition_count};
-        }
+        bool is_named = from->asked->topics_count >= 0;
+        described_partition *first = partitions;
         for (int32_t j = 0; j < topic->partition_count; j++) {
-            describe_partition(item++, work->wants_progress, partitions++);
+            describe_partition(item++, work->wants_progress, partitions);
+            partitions += is_named || partitions->start_offset >= 0 ||
+                          partitions->error_code != WIRE_ERROR_NONE;
+        }
+        if (is_named || access_allows(request, ACCESS_TOPIC, topic->topic)) {
+            group->topics[group->topics_count++] = (described_topic){
+                topic->topic, topic->topic_id, first, (int32_t)(partitions - first)};
         }
     }
     return true;
@@ -162,6 +175,9 @@ static void perform(struct coordinator_item *item, void *table)
             group->calls.items[i].error = WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION;
         }
     }
+    if (group->wants_state && group->calls.count == 1) {
+        group->calls.items[0].call.state_arena = arena;
+    }
     group->calls.done = described;
     share_offset_calls_start(scatter_item_shard(&item->head), &group->calls);
 }
@@ -215,6 +231,7 @@ void api_describe_share_group_offsets(struct request *request,
     work->wants_progress = body->with_progress;
     for (int32_t i = 0; i < body->groups_count; i++) {
         items[i].asked = &body->groups[i];
+        items[i].wants_state = body->with_state && body->groups_count == 1;
         items[i].item.key = body->groups[i].group_id;
         items[i].item.head.error = share_host_check_feature(request->shard);
     }

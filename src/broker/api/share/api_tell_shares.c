@@ -11,7 +11,7 @@
 void api_tell_shares(struct request *request)
 {
     const struct buf_slice body = {request->frame, request->body, request->body_length};
-    if (share_message_serve(request->shard, request->peer_broker_id, body)) {
+    if (share_message_serve(request->shard, request->peer_broker_id, request->version, body)) {
         request_end(request);
     } else {
         request_drop_malformed(request, "a call about a share-partition is invalid");

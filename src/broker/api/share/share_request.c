@@ -6,6 +6,7 @@
 
 #include "broker/access/access.h"
 #include "broker/fault/request_faults.h"
+#include "broker/share/share_message.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
 
@@ -230,7 +231,7 @@ static void gathered(struct scatter *scatter)
 /* Returns the item with which this request begins to acquire, or NULL. */
 static const struct share_item *first_item(const struct share_request *work)
 {
-    uint32_t turn = (uint32_t)work->epoch + (uint32_t)(work->share.owner / SHARDS_MAX);
+    uint32_t turn = (uint32_t)work->epoch + (uint32_t)(work->share.holder.owner / SHARDS_MAX);
     for (uint32_t i = 0; i < work->row_count && work->share.records_max > 0; i++) {
         const struct share_item *item = &work->rows[(turn + i) % work->row_count].item;
         if (item->fetches && item->head.error == WIRE_ERROR_NONE) {
@@ -317,7 +318,10 @@ void share_request_run(struct share_request *work)
     }
     const struct share_configs configs = share_configs_of(request->shard, work->share.group_id);
     work->lock_ms = configs.rules.lock_ms;
-    work->share.owner = session->owner;
+    work->share.holder = (struct share_holder){share_member_of(work->member_id), session->owner};
+    if (session->attachment.idle_ms_min < (uint32_t)work->lock_ms) {
+        session->attachment.idle_ms_min = (uint32_t)work->lock_ms;
+    }
     fill_rows(work, session->places, kept_count, configs.may_renew);
     work->share.scatter.count = work->row_count;
     if (work->is_fetch && !remember_rows(work, session)) {

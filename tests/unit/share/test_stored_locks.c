@@ -1,0 +1,323 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * test_stored_locks.c -- plays seeded histories on a window with stored locks, deferred records and
+ * the order of keys.  Each state goes through a table, and leaders change.  A book of single
+ * offsets judges every delivery and the counts.
+ */
+#include "base/memory.h"
+#include "base/prng.h"
+#include "share/table.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define SEEDS 60
+#define STEPS 400
+#define DRAIN_STEPS_MAX 100000
+#define OFFSETS 3000
+#define MEMBERS 3
+
+struct job {
+    uint64_t member; /* 0: not held */
+    int64_t due_ms;
+    int count;
+    bool is_inherited;
+    bool is_dead;
+    bool is_finished;
+};
+
+struct play {
+    struct prng prng;
+    struct share_window window;
+    struct share_table table;
+    struct job jobs[OFFSETS];
+    struct share_record_key keys[OFFSETS];
+    struct share_outcomes outcomes;
+    int64_t sequence;
+    size_t stored_bytes;
+    bool writes_letters;
+};
+
+static int64_t draw(struct play *play, int64_t bound)
+{
+    return (int64_t)prng_below(&play->prng, (uint64_t)bound);
+}
+
+static struct wire_bytes view_of(const struct buf *buf)
+{
+    return (struct wire_bytes){buf->data, (int32_t)buf->length_bytes};
+}
+
+static struct buf *store(struct play *play, enum share_store_action action)
+{
+    const share_state state = {
+        .start_offset = -1, .raft_group_id = 1, .sequence = ++play->sequence};
+    struct wire_writer key;
+    struct wire_writer value;
+    struct wire_batch_writer batch;
+    struct buf *loaded = NULL;
+    wire_writer_init(&key, 0);
+    wire_writer_init(&value, 0);
+    share_key_encode(&(share_key){.group_id = wire_string_from("workers")}, &key);
+    if (action == SHARE_STORE_WRITE) {
+        share_state_encode_change(state, &play->window, &value);
+    } else {
+        share_state_encode(&state, &value);
+    }
+    wire_batch_writer_begin(&batch, 0);
+    assert_int_equal(share_table_store(&play->table, action, view_of(key.buf), view_of(value.buf),
+                                       &batch, &loaded),
+                     WIRE_ERROR_NONE);
+    struct buf *records = wire_batch_writer_finish(&batch);
+    share_table_apply(&play->table, records->data, records->length_bytes);
+    play->stored_bytes += records->length_bytes;
+    play->window.saved_version = play->window.version;
+    buf_release(records);
+    wire_writer_free(&key);
+    wire_writer_free(&value);
+    return loaded;
+}
+
+static void finish(struct play *play, struct job *job, enum share_outcome outcome)
+{
+    play->outcomes.of[outcome] += !job->is_finished;
+    *job = (struct job){.is_finished = true};
+}
+
+/* ---- Steps ---- */
+
+static void deliver(struct play *play, uint64_t member, int64_t offset, int count)
+{
+    struct job *job = &play->jobs[offset];
+    assert_false(job->is_finished || job->is_dead);
+    assert_true(job->member == 0 || (job->is_inherited && job->member == member));
+    assert_true(job->due_ms <= play->window.now_ms);
+    assert_int_equal(count, job->count + (job->member == 0));
+    *job = (struct job){.member = member, .count = count};
+    for (int64_t i = 0; play->window.rules.orders_keys && i < offset; i++) {
+        if (play->keys[i].key == play->keys[offset].key && play->keys[i].key != SHARE_KEY_NONE) {
+            assert_true(play->jobs[i].is_finished || play->jobs[i].is_dead);
+        }
+    }
+}
+
+static void fetch(struct play *play, uint64_t member)
+{
+    int64_t wanted = share_window_keys_wanted(&play->window, OFFSETS);
+    if (wanted >= 0) {
+        share_window_set_keys(
+            &play->window, (struct share_span){wanted, wanted + 1 + draw(play, OFFSETS - wanted)},
+            play->keys, OFFSETS);
+    }
+    struct share_claim claim = {
+        .holder = {member, member}, .records_left = 1 + draw(play, 200), .is_exact = true};
+    share_window_acquire(
+        &play->window, &claim,
+        share_window_offer(&play->window, member, OFFSETS, claim.records_left, OFFSETS));
+    for (uint32_t i = 0; i < claim.count; i++) {
+        for (int64_t offset = claim.acquired[i].first_offset;
+             offset <= claim.acquired[i].last_offset; offset++) {
+            deliver(play, member, offset, claim.acquired[i].delivery_count);
+        }
+    }
+    memory_free(claim.acquired);
+}
+
+static void acknowledge(struct play *play, uint64_t member)
+{
+    static const int8_t types[] = {SHARE_ACCEPT, SHARE_RELEASE, SHARE_REJECT};
+    static struct share_acknowledgement list[OFFSETS];
+    const struct share_rules *rules = &play->window.rules;
+    int32_t count = 0;
+    for (int64_t offset = 0; offset < OFFSETS; offset++) {
+        struct job *job = &play->jobs[offset];
+        if (job->member != member || draw(play, 10) == 0) {
+            continue;
+        }
+        const int8_t *type = &types[draw(play, sizeof types)];
+        list[count++] = (struct share_acknowledgement){offset, offset, type, 1};
+        *job = (struct job){.due_ms = play->window.now_ms + (rules->backoff_ms << (job->count - 1)),
+                            .count = job->count,
+                            .is_dead =
+                                *type == SHARE_REJECT || job->count == rules->delivery_count_limit};
+        if (*type == SHARE_ACCEPT) {
+            finish(play, job, SHARE_ACCEPTED);
+        }
+    }
+    if (count > 0) {
+        assert_int_equal(share_window_acknowledge(
+                             &play->window, (struct share_holder){member + 1, 0}, list, count),
+                         WIRE_ERROR_INVALID_RECORD_STATE);
+        assert_int_equal(share_window_acknowledge(
+                             &play->window, (struct share_holder){member, member}, list, count),
+                         WIRE_ERROR_NONE);
+    }
+}
+
+static void write_letters(struct play *play)
+{
+    struct share_letter letters[SHARE_LETTERS_MAX];
+    uint32_t count = share_window_list_letters(&play->window, 0, letters);
+    for (uint32_t i = 0; i < count; i++) {
+        struct job *job = &play->jobs[letters[i].offset];
+        assert_true(job->is_dead);
+        assert_int_equal(letters[i].delivery_count, job->count);
+        letters[i].outcome = SHARE_DEAD_LETTER;
+        letters[i].is_postponed = draw(play, 4) == 0;
+        if (!letters[i].is_postponed) {
+            finish(play, job, SHARE_DEAD_LETTER);
+        }
+    }
+    share_window_archive(&play->window, letters, count);
+}
+
+/* The members from member_count on have left. */
+static void change_leader(struct play *play, size_t member_count)
+{
+    static const uint64_t members[MEMBERS] = {1, 2, 3};
+    struct buf *snapshot = share_table_snapshot_write(&play->table);
+    assert_true(share_table_snapshot_restore(&play->table, snapshot->data, snapshot->length_bytes));
+    struct buf *loaded = store(play, SHARE_STORE_LOAD);
+    share_state state;
+    assert_true(share_state_decode(&state, view_of(loaded), &play->table.arena));
+    assert_true(share_state_restore(&state, &play->window));
+    share_window_keep_members(&play->window, members, member_count);
+    for (struct job *job = play->jobs; job != play->jobs + OFFSETS; job++) {
+        job->count -= job->member > member_count;
+        job->member = job->member > member_count ? 0 : job->member;
+        job->is_inherited = job->member != 0;
+    }
+    buf_release(loaded);
+    buf_release(snapshot);
+}
+
+static void compare(const struct play *play)
+{
+    struct share_counts counts = {0};
+    int64_t start_offset = OFFSETS;
+    for (int64_t offset = OFFSETS; offset-- > 0;) {
+        const struct job *job = &play->jobs[offset];
+        start_offset = job->is_finished ? start_offset : offset;
+        counts.unfinished += !job->is_finished;
+        counts.acquired += job->member != 0;
+        counts.archiving += job->is_dead;
+    }
+    assert_int_equal(share_window_start_offset(&play->window), start_offset);
+    assert_int_equal(share_window_lag(&play->window, OFFSETS), counts.unfinished);
+    assert_int_equal(share_window_counts(&play->window).acquired, counts.acquired);
+    assert_int_equal(share_window_counts(&play->window).archiving, counts.archiving);
+    assert_memory_equal(&play->window.outcomes, &play->outcomes, sizeof play->outcomes);
+    assert_true(play->window.deferred.count <= play->window.rules.deferred_max);
+}
+
+static void take_step(struct play *play, bool has_faults)
+{
+    int64_t choice = draw(play, has_faults ? 43 : 40);
+    uint64_t member = 1 + (uint64_t)draw(play, MEMBERS);
+    if (choice == 42 && share_window_start_offset(&play->window) + 5 < OFFSETS) {
+        int64_t start_offset = share_window_start_offset(&play->window) + 5;
+        share_window_follow_start(&play->window, start_offset);
+        for (int64_t offset = 0; offset < start_offset; offset++) {
+            finish(play, &play->jobs[offset], SHARE_DROPPED_RETENTION);
+        }
+    } else if (choice >= 40) {
+        change_leader(play, member);
+    } else if (choice < 20) {
+        fetch(play, member);
+    } else if (choice < 36) {
+        acknowledge(play, member);
+    } else if (play->writes_letters || !has_faults) {
+        write_letters(play);
+    }
+    share_window_set_time(&play->window, play->window.now_ms + draw(play, 30));
+    if (play->window.version != play->window.saved_version) {
+        (void)store(play, SHARE_STORE_WRITE);
+    }
+    compare(play);
+}
+
+static struct play *begin(uint64_t seed)
+{
+    struct play *play = memory_allocate_zeroed(sizeof *play);
+    prng_init(&play->prng, seed);
+    play->window.rules = (struct share_rules){.lock_ms = INT32_MAX,
+                                              .delivery_count_limit = 2,
+                                              .unfinished_max = 300,
+                                              .backoff_ms = 1000,
+                                              .backoff_max_ms = INT32_MAX,
+                                              .deferred_max = SHARE_DEFERRED_MAX,
+                                              .has_dead_letters = true,
+                                              .stores_locks = true};
+    share_table_init(&play->table, SIZE_MAX);
+    share_window_reset(&play->window, 0);
+    buf_release(store(play, SHARE_STORE_LOAD));
+    (void)store(play, SHARE_STORE_WRITE);
+    return play;
+}
+
+static void end(struct play *play)
+{
+    (void)store(play, SHARE_STORE_DELETE);
+    assert_int_equal(play->table.bytes, 0);
+    share_table_clear(&play->table);
+    share_window_free(&play->window);
+    memory_free(play);
+}
+
+static void test_every_job_is_accounted_for_and_ends(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        struct play *play = begin(seed);
+        struct share_rules *rules = &play->window.rules;
+        rules->orders_keys = seed % 3 == 0;
+        rules->delivery_count_limit = 2 + (int32_t)draw(play, 3);
+        rules->backoff_ms = (int32_t)draw(play, 3) * 100;
+        rules->deferred_max = draw(play, 3) == 0 ? 50 : SHARE_DEFERRED_MAX;
+        play->writes_letters = draw(play, 2) == 0;
+        for (int64_t offset = 0; offset < OFFSETS; offset++) {
+            play->keys[offset] =
+                (struct share_record_key){offset, SHARE_KEY_NONE + 16 * (uint64_t)draw(play, 200)};
+        }
+        for (int i = 0; share_window_lag(&play->window, OFFSETS) > 0; i++) {
+            assert_true(i < DRAIN_STEPS_MAX);
+            take_step(play, i < STEPS);
+        }
+        end(play);
+    }
+}
+
+static void test_waiting_retries_neither_fill_the_window_nor_each_write(void **state)
+{
+    enum { WRITES = 100000, TAKEN = 10 };
+    int8_t types[TAKEN] = {SHARE_RELEASE};
+    struct play *play = begin(0);
+    (void)state;
+    memset(types + 1, SHARE_ACCEPT, TAKEN - 1);
+    for (int64_t offset = 0; offset < (int64_t)WRITES * TAKEN; offset += TAKEN) {
+        const struct share_acknowledgement all = {offset, offset + TAKEN - 1, types, TAKEN};
+        struct share_claim claim = {.holder = {1, 1}};
+        share_window_acquire(&play->window, &claim, (struct share_span){offset, offset + TAKEN});
+        assert_int_equal(share_window_acknowledge(&play->window, claim.holder, &all, 1),
+                         WIRE_ERROR_NONE);
+        share_window_set_time(&play->window, 0);
+        (void)store(play, SHARE_STORE_WRITE);
+        memory_free(claim.acquired);
+    }
+    assert_in_range(play->stored_bytes / WRITES, 1, 1000);
+    change_leader(play, 0);
+    assert_int_equal(share_window_counts(&play->window).retrying, WRITES);
+    assert_int_equal(share_window_next_ms(&play->window), 1000);
+    end(play);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_every_job_is_accounted_for_and_ends),
+        cmocka_unit_test(test_waiting_retries_neither_fill_the_window_nor_each_write),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
