@@ -67,6 +67,14 @@ static void shrink(struct delay_entries *entries)
     }
 }
 
+static void add_to_round(struct delay_schedule *schedule, struct delay_entry entry)
+{
+    if (schedule->round.count == 0 || (int64_t)entry.due_ms < schedule->round_due_ms) {
+        schedule->round_due_ms = (int64_t)entry.due_ms;
+    }
+    push(&schedule->round, entry);
+}
+
 /* ---- Steps ---- */
 
 static bool includes(const struct delay_step *step, const struct delay_step *other)
@@ -166,7 +174,7 @@ void delay_schedule_add(struct delay_schedule *schedule, int64_t offset, int64_t
                                               SIZE_UNITS_MAX,
                                       .offset = offset};
     if (progress->is_open && delay_step_covers(&progress->round, due_ms, offset)) {
-        push(&schedule->round, entry);
+        add_to_round(schedule, entry);
     } else {
         heap_add(&schedule->heap, entry);
     }
@@ -220,7 +228,7 @@ bool delay_schedule_begin_round(struct delay_schedule *schedule, int64_t now_ms,
             step.offset = entry.offset - 1;
             break;
         }
-        push(&schedule->round, entry);
+        add_to_round(schedule, entry);
         heap_drop_first(&schedule->heap);
     }
     schedule->taken_count += schedule->round.count;

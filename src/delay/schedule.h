@@ -34,6 +34,7 @@ struct delay_schedule {
     int64_t scanned_offset;     /* the records below have been added */
     struct delay_entries heap;  /* by due time and offset */
     struct delay_entries round; /* the records of the open round, in any order */
+    int64_t round_due_ms;       /* the earliest due time among these */
     size_t taken_count;         /* records that left the heap since oldest_offset was exact */
 };
 

@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/delay/delay_round.h"
+#include "broker/delay/delay_status.h"
 #include "broker/partition/appender.h"
 #include "broker/peer/cluster_time.h"
 #include "broker/state/broker_shard.h"
@@ -28,8 +29,9 @@
 #define NEVER UINT64_MAX
 #define ROUND_PAUSE_NS (5 * MS) /* between two announcements, so that a round has many records */
 #define RETRY_NS (20 * MS)
-#define LOOK_NS (1000 * MS)  /* at the clock and the target; also the pause after a failure */
-#define CLOSE_NS (1000 * MS) /* without a further round, until the end of one is stored */
+#define LOOK_NS (1000 * MS)     /* at the clock and the target; also the pause after a failure */
+#define CLOSE_NS (1000 * MS)    /* without a further round, until the end of one is stored */
+#define OBSTACLE_NS (5000 * MS) /* longer than an election */
 #define STALL_NS (30000 * MS)
 #define READ_BYTES (512u * 1024)
 #define ROUND_BYTES_MAX (1024 * 1024)
@@ -53,6 +55,8 @@ struct delay_forwarder {
     struct delay_round round;
     struct record_read scan;
     bool is_scanning;
+    bool has_caught_up;     /* the scan has reached the end of the log once */
+    bool is_unreadable;     /* the last read has failed */
     uint64_t batch_offsets; /* records in the batch that was scanned last */
     struct list appends;
     enum wire_error refusal; /* of an append of this round */
@@ -108,7 +112,8 @@ static bool is_reading(const struct delay_forwarder *forwarder)
 
 static void end_read(struct delay_forwarder *forwarder, enum wire_error error)
 {
-    if (error == WIRE_ERROR_KAFKA_STORAGE_ERROR) {
+    forwarder->is_unreadable = error == WIRE_ERROR_KAFKA_STORAGE_ERROR;
+    if (forwarder->is_unreadable) {
         forwarder->paused_until_ns = now_ns(forwarder) + LOOK_NS;
     }
     if (is_reading(forwarder)) {
@@ -143,6 +148,7 @@ static void scanned(struct record_read *read, enum wire_error error)
     struct delay_forwarder *forwarder = container_of(read, struct delay_forwarder, scan);
     forwarder->is_scanning = false;
     delay_schedule_scanned(&forwarder->schedule, (int64_t)read->offset);
+    forwarder->has_caught_up |= read->offset >= read->end_offset;
     if (error == WIRE_ERROR_CORRUPT_MESSAGE) { /* only a batch from before delay.target */
         trace_error("partition %s-%" PRIu32 ": the batch before offset %" PRIu64
                     " cannot be decompressed, so its records are not forwarded",
@@ -165,6 +171,8 @@ static void scan(struct delay_forwarder *forwarder)
                                                .done = scanned};
         forwarder->is_scanning = true;
         record_read_start(forwarder->partition, &forwarder->scan);
+    } else {
+        forwarder->has_caught_up = true;
     }
 }
 
@@ -373,17 +381,58 @@ static uint64_t finish(struct delay_forwarder *forwarder)
 
 /* ---- Turns ---- */
 
-static const char *obstacle(struct delay_forwarder *forwarder)
+/* Returns the newest answer of the target that holds up the round, or NONE. */
+static enum wire_error answer_of_target(struct delay_forwarder *forwarder)
 {
     struct list_node *first = list_first(&forwarder->appends);
-    if (target_of(forwarder) == NULL) {
-        return "the topic in delay.target does not exist, or leads back here";
+    return first != NULL && forwarder->refusal == WIRE_ERROR_NONE
+               ? container_of(first, struct delay_append, node)->append.obstacle
+               : forwarder->refusal;
+}
+
+static enum delay_obstacle obstacle_of(struct delay_forwarder *forwarder)
+{
+    enum wire_error answer = answer_of_target(forwarder);
+    if (forwarder->is_unreadable) {
+        return DELAY_OBSTACLE_UNREADABLE;
     }
-    if (first != NULL) {
-        return wire_error_text(container_of(first, struct delay_append, node)->append.obstacle);
+    if (forwarder->phase == PHASE_PLANNED && target_of(forwarder) == NULL) {
+        return DELAY_OBSTACLE_TARGET_MISSING;
     }
-    return wire_error_text(forwarder->refusal != WIRE_ERROR_NONE ? forwarder->refusal
-                                                                 : WIRE_ERROR_REQUEST_TIMED_OUT);
+    if (forwarder->schedule.progress.route.producer_id < 0) {
+        return DELAY_OBSTACLE_NO_PRODUCER_ID;
+    }
+    return answer == WIRE_ERROR_NONE                      ? DELAY_OBSTACLE_PROGRESS_NOT_STORED
+           : answer == WIRE_ERROR_INVALID_TOPIC_EXCEPTION ? DELAY_OBSTACLE_TARGET_READ_ONLY
+           : wire_error_is_retriable(answer)              ? DELAY_OBSTACLE_TARGET_UNAVAILABLE
+                                                          : DELAY_OBSTACLE_TARGET_REFUSES;
+}
+
+static bool has_stood_for(const struct delay_forwarder *forwarder, uint64_t duration_ns)
+{
+    return forwarder->due_since_ns != 0 &&
+           now_ns(forwarder) - forwarder->due_since_ns >= duration_ns;
+}
+
+bool delay_status_of(const struct partition *partition, struct delay_status *status)
+{
+    const struct partition_delay *delay = delay_of(partition);
+    if (delay == NULL || delay->forwarder == NULL) {
+        return false;
+    }
+    struct delay_forwarder *forwarder = delay->forwarder;
+    const struct delay_schedule *schedule = &forwarder->schedule;
+    int64_t due_ms = delay_schedule_next_ms(schedule);
+    if (schedule->round.count > 0 && schedule->round_due_ms < due_ms) {
+        due_ms = schedule->round_due_ms;
+    }
+    *status = (struct delay_status){.waiting_count = schedule->heap.count + schedule->round.count,
+                                    .next_due_ms = due_ms < INT64_MAX ? due_ms : -1,
+                                    .is_complete = forwarder->has_caught_up,
+                                    .obstacle = has_stood_for(forwarder, OBSTACLE_NS)
+                                                    ? obstacle_of(forwarder)
+                                                    : DELAY_OBSTACLE_NONE};
+    return true;
 }
 
 static void set_gauges(struct delay_forwarder *forwarder, uint64_t count, bool is_stalled)
@@ -401,13 +450,12 @@ static void report(struct delay_forwarder *forwarder)
     if (schedule->progress.is_open && forwarder->due_since_ns == 0) {
         forwarder->due_since_ns = now_ns(forwarder);
     }
-    bool is_stalled =
-        forwarder->due_since_ns != 0 && now_ns(forwarder) - forwarder->due_since_ns >= STALL_NS;
+    bool is_stalled = has_stood_for(forwarder, STALL_NS);
     if (is_stalled && !forwarder->is_stalled) {
         trace_warn("partition %s-%" PRIu32 " cannot forward its delayed records (%s); they wait "
                    "until the topic in delay.target takes them",
                    forwarder->partition->spec.topic, forwarder->partition->spec.partition,
-                   obstacle(forwarder));
+                   delay_obstacle_text(obstacle_of(forwarder)));
     }
     set_gauges(forwarder, schedule->heap.count + schedule->round.count, is_stalled);
 }
