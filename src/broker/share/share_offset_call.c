@@ -54,6 +54,7 @@ static void send_order(const struct leader_call *head, uint32_t broker_id)
         .start_offset = call->action == SHARE_OFFSET_RESET ? call->start_offset : 0,
         .member = (int64_t)call->member,
         .with_state = call->state_arena != NULL,
+        .is_added = call->is_added,
     };
     share_message_send(head->shard, broker_id, &order);
 }

@@ -27,6 +27,7 @@ struct order {
     uint64_t member;
     int32_t state_epoch;
     bool wants_state;
+    bool is_added;
     bool is_done; /* but for the flush */
     int32_t state_bytes;
     uint8_t state[];
@@ -131,6 +132,10 @@ static void serve(struct share_partition *share, struct order *order)
     } else if (order->action == SHARE_OFFSET_RESET || share->phase == SHARE_READY) {
         if (order->action == SHARE_OFFSET_RESET) {
             share_partition_begin(share, order->start_offset);
+            if (order->is_added) { /* so records that are deleted already count as dropped */
+                share_window_reset(&share->window, 0);
+                share_partition_refresh(share);
+            }
             take_state(share, (struct wire_bytes){order->state, order->state_bytes});
         }
         order->is_done = true;
@@ -199,6 +204,7 @@ void share_orders_take(struct broker_shard *shard, const struct share_message *m
                             .member = (uint64_t)body->member,
                             .state_epoch = body->state_epoch,
                             .wants_state = body->with_state,
+                            .is_added = body->is_added,
                             .state_bytes = state_bytes};
     if (state_bytes > 0) {
         memcpy(order->state, body->value.data, (size_t)state_bytes);
