@@ -11,6 +11,9 @@
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
+#include "cluster/feature.h"
+
+#define LOCKS_VERSION 1
 
 void share_call_responded(struct leader_call *call, enum wire_error error)
 {
@@ -87,14 +90,16 @@ bool share_message_serve(struct broker_shard *shard, uint32_t from_broker_id, in
     return true;
 }
 
+/* A shard without a link of its own has no profile, and sends through shard 0. */
 static void send_to_peer(struct broker_shard *shard, uint32_t broker_id,
                          const struct tell_shares_request *body)
 {
     const struct peer_profile *profile = peer_link_profile(shard->links, broker_id);
-    if (profile == NULL) {
-        return;
-    }
-    int16_t version = peer_profile_highest(profile, TELL_SHARES_TYPE, TELL_SHARES_VERSION_MAX);
+    bool is_served =
+        cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
+            CLUSTER_LEVEL_SHARE_LOCKS ||
+        (profile != NULL && peer_profile_serves(profile, TELL_SHARES_TYPE, LOCKS_VERSION));
+    int16_t version = is_served ? LOCKS_VERSION : 0;
     struct wire_writer writer;
     peer_request_frame_begin(&writer, TELL_SHARES_TYPE, 0);
     peer_request_frame_set_version(&writer, version);
