@@ -386,6 +386,9 @@ static void settle_queue(struct swarm *swarm)
     plan->backoff_ms = chance(&prng, 50) ? between(&prng, 1, plan->unfinished_max * 4) : 0;
     plan->begins_late = chance(&prng, 30);
     plan->request_ms = chance(&prng, 50) ? 700 : 4000;
+    plan->key_count = chance(&prng, 35) ? between(&prng, 8, 40) : 0;
+    plan->backoff_ms /= plan->key_count > 0 ? 8 : 1; /* a key waits out each of its back-offs */
+    plan->has_churn = chance(&prng, 50);
 }
 
 /* A requested kind of transactions brings the pipeline along. */
@@ -487,6 +490,7 @@ static void settle_crossing(struct swarm *swarm)
         plan->source = between(&prng, QUEUE_FROM_CLERK,
                                swarm->has[SWARM_DELAY] ? QUEUE_FROM_OUTPUT : QUEUE_FROM_INPUT);
         plan->begins_late = plan->begins_late && plan->source == QUEUE_FROM_CLERK;
+        plan->key_count = plan->source == QUEUE_FROM_CLERK ? plan->key_count : 0;
     }
 }
 

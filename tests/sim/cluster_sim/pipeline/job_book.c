@@ -4,7 +4,9 @@
  *
  * - lost-job: every written job ends accepted or as a dead letter.  A group that begins at the
  * latest offset owes the jobs from its first delivery on.
- * - held-twice: under one leader no job goes to a second worker while the first holds its lock.
+ * - held-twice: no job goes to a second worker while the first holds its lock.
+ * - out-of-order: no job is held or delivered once a later job of its key has been delivered.
+ * - unaccounted: the leaders count each job once, and as what it has become.
  * - comes-again: no fetch gets a job whose acceptance was answered before the fetch was sent.
  * - attempts-fall: a delivery count never falls, rises after a release, and keeps its limit.
  * - too-early: a released job waits out its back-off.
@@ -16,6 +18,8 @@
 #include "broker/broker.h"
 #include "cluster_sim/cluster_sim.h"
 #include "cluster_sim/pipeline/pipeline_internal.h"
+#include "cluster_sim/rest.h"
+#include "replica/replica.h"
 
 #define DRIFT_PERCENT 10 /* above the drift of any clock */
 
@@ -97,6 +101,39 @@ static void check_holder(struct queue *queue, const struct job *job, const struc
     }
 }
 
+/* Only the end of a lock gives the same attempt to another worker. */
+static void check_inheritance(struct queue *queue, const struct job *job,
+                              const struct queue_worker *worker, const struct delivery *next)
+{
+    uint64_t asked_ms = job->last.asked_ms < next->asked_ms ? job->last.asked_ms : next->asked_ms;
+    if (job->holder != NULL && job->holder != worker && next->count == job->last.count &&
+        actor_now_ms(&queue->clerk) < asked_ms + at_least(queue->clerk.plan->queue.lock_ms)) {
+        broken(queue, next, "held-twice", "is still held by %s", job->holder->actor.name);
+    }
+}
+
+static void check_order(struct queue *queue, const struct queue_worker *worker,
+                        const struct delivery *next)
+{
+    uint32_t key_count = queue->clerk.plan->queue.key_count;
+    uint64_t overtaken_ms = job_of(queue, next)->overtaken_ms;
+    if (overtaken_ms != 0 && overtaken_ms < next->asked_ms) {
+        broken(queue, next, "out-of-order", "was overtaken at %lu ms", (unsigned long)overtaken_ms);
+    }
+    for (int64_t offset = 0; key_count > 0 && offset < next->offset; offset++) {
+        struct job *earlier = job_at(queue, next->partition, offset);
+        if (earlier->value == 0 || earlier->value % key_count != next->value % key_count) {
+            continue;
+        }
+        if (earlier->holder == worker) {
+            broken(queue, next, "out-of-order", "comes together with offset %ld", (long)offset);
+        }
+        if (earlier->overtaken_ms == 0) {
+            earlier->overtaken_ms = actor_now_ms(&queue->clerk);
+        }
+    }
+}
+
 void job_session_lasted(const struct queue_worker *worker)
 {
     if (worker->is_robbed) {
@@ -124,6 +161,8 @@ void job_delivered(struct queue *queue, struct queue_worker *worker,
                (unsigned long)(job->due_ms - now_ms));
     }
     check_holder(queue, job, delivery);
+    check_inheritance(queue, job, worker, delivery);
+    check_order(queue, worker, delivery);
     queue->delivery_count++;
     if (delivery->count > job->count_min) {
         job->count_min = delivery->count;
@@ -170,20 +209,71 @@ void job_lettered(struct queue *queue, const struct delivery *letter)
     }
 }
 
-/* Returns true when the leaders report all partitions of the queue, and nothing unfinished. */
-static bool leaders_are_done(const struct queue *queue)
+struct search {
+    const char *group;
+    uint64_t raft_group_id;
+    struct share_progress *progress;
+};
+
+static void take_progress(struct wire_string group_id, uint64_t raft_group_id,
+                          const struct share_progress *progress, void *context)
 {
-    struct cluster_sim *sim = queue->clerk.pipeline->sim;
-    uint64_t partitions = 0;
-    uint64_t lag = 0;
-    for (uint32_t host = 1; host <= sim->swarm.brokers; host++) {
-        struct broker *broker = sim_host_broker(sim->hosts[host]);
-        for (uint32_t i = 0; broker != NULL && i < broker_shard_count(broker); i++) {
-            partitions += counter_read(&broker_shard_at(broker, i)->stats.share.partitions);
-            lag += counter_read(&broker_shard_at(broker, i)->stats.share.lag);
-        }
+    const struct search *search = context;
+    if (raft_group_id == search->raft_group_id && wire_string_equal(group_id, search->group)) {
+        *search->progress = *progress;
     }
-    return lag == 0 && partitions == queue->clerk.plan->partitions;
+}
+
+int64_t job_counts_of(struct actor *actor, const char *group, uint64_t raft_group_id,
+                      struct share_progress *progress)
+{
+    struct replica_group_view view;
+    uint32_t host = rest_find_leader(actor->pipeline->sim, raft_group_id, &view);
+    struct broker *broker = host != 0 ? sim_host_broker(actor->pipeline->sim->hosts[host]) : NULL;
+    *progress = (struct share_progress){.lag = -1};
+    for (uint32_t i = 0; broker != NULL && i < broker_shard_count(broker); i++) {
+        share_progress_walk(broker_shard_at(broker, i), take_progress,
+                            &(struct search){group, raft_group_id, progress});
+    }
+    if (progress->lag < 0) {
+        return -1;
+    }
+    int64_t rest =
+        (int64_t)replica_high_watermark(rest_find_group(broker, raft_group_id)) - progress->lag;
+    for (int i = 0; i < SHARE_OUTCOMES; i++) {
+        rest -= progress->outcomes.of[i];
+    }
+    if (rest < 0) {
+        sim_world_fail(client_world(actor->client), "unaccounted: %s counts %ld jobs twice", group,
+                       (long)-rest);
+    }
+    return rest;
+}
+
+static bool leaders_are_done(struct queue *queue)
+{
+    struct share_progress progress = {0};
+    for (uint32_t i = 0; i < queue->clerk.plan->partitions && progress.lag == 0; i++) {
+        (void)job_counts_of(&queue->clerk, QUEUE_GROUP, queue->group_ids[i], &progress);
+    }
+    return progress.lag == 0;
+}
+
+static bool are_counted(struct queue *queue, uint32_t partition)
+{
+    struct share_progress progress;
+    int64_t first =
+        job_counts_of(&queue->clerk, QUEUE_GROUP, queue->group_ids[partition], &progress);
+    struct share_outcomes known = {0};
+    for (int64_t offset = first; first >= 0 && offset < progress.start_offset; offset++) {
+        const struct job *job = job_at(queue, partition, offset);
+        known.of[job->has_letter     ? SHARE_DEAD_LETTER
+                 : job->was_accepted ? SHARE_ACCEPTED
+                                     : SHARE_SKIPPED]++;
+    }
+    return first <=
+               (queue->clerk.plan->queue.begins_late ? queue->first_delivered[partition] : 0) &&
+           memcmp(&known, &progress.outcomes, sizeof known) == 0;
 }
 
 const char *job_book_finish(struct queue *queue)
@@ -208,6 +298,9 @@ const char *job_book_finish(struct queue *queue)
                 return "lost-job: a job is neither accepted nor a dead letter";
             }
         }
+        if (!are_counted(queue, partition)) {
+            return "unaccounted: the counts of a leader differ from the jobs";
+        }
     }
-    return NULL;
+    return queue->churn != NULL ? queue_churn_finish(queue->churn) : NULL;
 }

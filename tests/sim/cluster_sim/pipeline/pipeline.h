@@ -15,9 +15,9 @@
 
 #include <stdbool.h>
 
-/* At most 3 sources, 4 workers, 4 members, 3 workers of the queue, and one each of 6 other kinds.
+/* At most 3 sources, 4 workers, 4 members, 3 workers of the queue, and one each of 7 other kinds.
  */
-#define PIPELINE_CLIENTS_MAX 20
+#define PIPELINE_CLIENTS_MAX 21
 
 struct cluster_sim;
 struct cluster_sim_totals;

@@ -34,7 +34,9 @@ struct queue_plan {
     uint32_t unfinished_max;
     uint32_t backoff_ms;
     uint32_t request_ms; /* for which a worker waits for an answer */
-    bool begins_late;    /* share.auto.offset.reset=latest */
+    uint32_t key_count;  /* with share.ordering=key; 0: no order */
+    bool has_churn;
+    bool begins_late; /* share.auto.offset.reset=latest */
 };
 
 struct pipeline_plan {

@@ -10,13 +10,15 @@
 #ifndef TESTS_SIM_CLUSTER_SIM_PIPELINE_QUEUE_H
 #define TESTS_SIM_CLUSTER_SIM_PIPELINE_QUEUE_H
 
+#include "broker/share/share_offset_call.h"
 #include "cluster_sim/pipeline/actor.h"
 #include "share/window.h"
 
 #define QUEUE_GROUP "queue"
 #define QUEUE_JOBS_TOPIC "jobs"
+#define QUEUE_LETTERS_TOPIC "dlq.jobs"
 #define QUEUE_WORKERS 3
-#define QUEUE_HELD_MAX 2048 /* a delay topic forwards its backlog as one batch */
+#define QUEUE_HELD_MAX 2048
 #define QUEUE_JOBS_MAX 4096 /* in a partition */
 
 enum queue_topic { QUEUE_JOBS, QUEUE_LETTERS, QUEUE_STATE, QUEUE_TOPICS };
@@ -37,8 +39,9 @@ struct job {
     bool was_accepted; /* perhaps without an answer, as the next one */
     bool was_rejected;
     bool has_letter;
-    uint64_t finished_ms; /* first answer to an acceptance; 0: none */
-    int32_t count_min;    /* of a delivery that is asked for after count_ms */
+    uint64_t finished_ms;  /* first answer to an acceptance; 0: none */
+    uint64_t overtaken_ms; /* first delivery of a later job of its key; 0: none */
+    int32_t count_min;     /* of a delivery that is asked for after count_ms */
     uint64_t count_ms;
     uint64_t due_ms; /* end of the back-off before the delivery count_min; 0: none */
     struct delivery last;
@@ -73,6 +76,7 @@ struct queue {
     uint64_t group_ids[PIPELINE_PARTITIONS_MAX];
     int64_t first_delivered[PIPELINE_PARTITIONS_MAX]; /* INT64_MAX: none */
     struct job jobs[PIPELINE_PARTITIONS_MAX][QUEUE_JOBS_MAX];
+    struct queue_churn *churn; /* NULL: the world has none */
     struct queue_worker workers[QUEUE_WORKERS];
 };
 
@@ -80,6 +84,16 @@ struct queue {
 
 struct queue *queue_new(struct pipeline *pipeline);
 void queue_free(struct queue *queue);
+/* Sets configs of a group; pairs has names and values. */
+void queue_configure(struct actor *actor, const char *group, const char *const pairs[][2],
+                     int32_t count, actor_answer answer);
+
+/* ---- queue_churn.c ---- */
+
+struct queue_churn *queue_churn_new(struct pipeline *pipeline);
+void queue_churn_free(struct queue_churn *churn);
+/* Returns NULL when every job has ended, and otherwise what is missing. */
+const char *queue_churn_finish(struct queue_churn *churn);
 
 /* ---- queue_worker.c ---- */
 
@@ -97,6 +111,10 @@ void job_acknowledged(struct queue *queue, const struct delivery *delivery, uint
 /* Call this when an answer shows that the worker's session has lasted. */
 void job_session_lasted(const struct queue_worker *worker);
 void job_lettered(struct queue *queue, const struct delivery *letter);
+/* Gets the counts at the partition's leader, and returns the number of offsets that they leave out.
+ * Returns -1 while no leader has the state. */
+int64_t job_counts_of(struct actor *actor, const char *group, uint64_t raft_group_id,
+                      struct share_progress *progress);
 /* Returns NULL when every job has ended, and otherwise what is missing. */
 const char *job_book_finish(struct queue *queue);
 

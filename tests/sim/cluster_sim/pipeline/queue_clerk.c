@@ -15,7 +15,7 @@
 #define RESOURCE_GROUP 32
 #define BATCH_RECORDS_MAX 5
 #define PAUSE_MS_MAX 400
-#define LETTERS_TOPIC "dlq.jobs"
+#define CONFIGS_MAX 6
 
 static struct queue *queue_of(struct actor *actor)
 {
@@ -57,30 +57,37 @@ static bool configured(struct actor *actor, int16_t version, struct wire_cursor 
     return true;
 }
 
-static void configure(struct actor *actor)
+void queue_configure(struct actor *actor, const char *group, const char *const pairs[][2],
+                     int32_t count, actor_answer answer)
 {
-    char backoff[16];
-    (void)snprintf(backoff, sizeof backoff, "%u", actor->plan->queue.backoff_ms);
-    const char *const pairs[][2] = {
-        {"errors.deadletterqueue.topic.name", LETTERS_TOPIC},
-        {"errors.deadletterqueue.copy.record.enable", "true"},
-        {"share.auto.offset.reset", actor->plan->queue.begins_late ? "latest" : "earliest"},
-        {"share.retry.backoff.ms", backoff},
-        {"share.isolation.level", "read_committed"}};
-    int32_t count = actor->plan->queue.source == QUEUE_FROM_INPUT ? 5 : 4;
-    struct incremental_alter_configs_request_alterable_config configs[5] = {0};
+    struct incremental_alter_configs_request_alterable_config configs[CONFIGS_MAX] = {0};
     for (int32_t i = 0; i < count; i++) {
         configs[i].name = wire_string_from(pairs[i][0]);
         configs[i].value = wire_string_from(pairs[i][1]);
     }
     struct incremental_alter_configs_request_alter_configs_resource resource = {
-        RESOURCE_GROUP, wire_string_from(QUEUE_GROUP), configs, count};
+        RESOURCE_GROUP, wire_string_from(group), configs, count};
     const struct incremental_alter_configs_request body = {.resources = &resource,
                                                            .resources_count = 1};
     struct wire_writer writer;
     incremental_alter_configs_request_encode(
         &body, actor_begin(actor, CLIENT_ALTER_CONFIGS, &writer), &writer);
-    actor_send(actor, client_any_broker(actor->client), &writer, configured);
+    actor_send(actor, client_any_broker(actor->client), &writer, answer);
+}
+
+static void configure(struct actor *actor)
+{
+    char backoff[16];
+    (void)snprintf(backoff, sizeof backoff, "%u", actor->plan->queue.backoff_ms);
+    const char *const pairs[][2] = {
+        {"errors.deadletterqueue.topic.name", QUEUE_LETTERS_TOPIC},
+        {"errors.deadletterqueue.copy.record.enable", "true"},
+        {"share.auto.offset.reset", actor->plan->queue.begins_late ? "latest" : "earliest"},
+        {"share.retry.backoff.ms", backoff},
+        {"share.ordering", actor->plan->queue.key_count > 0 ? "key" : "none"},
+        {"share.isolation.level", "read_committed"}};
+    int32_t count = actor->plan->queue.source == QUEUE_FROM_INPUT ? CONFIGS_MAX : CONFIGS_MAX - 1;
+    queue_configure(actor, QUEUE_GROUP, pairs, count, configured);
 }
 
 /* ---- Jobs ---- */
@@ -121,9 +128,10 @@ static void produce(struct queue *queue)
     wire_batch_writer_begin(&records, io_wall_ms(client_loop(actor->client)));
     queue->batch_count = 1 + actor_draw(actor, BATCH_RECORDS_MAX);
     for (uint32_t i = 0; i < queue->batch_count; i++) {
-        queue->value_count++;
+        uint32_t key_count = actor->plan->queue.key_count;
+        uint32_t key = ++queue->value_count % (key_count > 0 ? key_count : 1);
         const struct wire_record record = {
-            .key.length = -1,
+            .key = {(const uint8_t *)&key, key_count > 0 ? (int32_t)sizeof key : -1},
             .value = {(const uint8_t *)&queue->value_count, sizeof queue->value_count}};
         crossing_add_record(actor->pipeline->sim, &records, &record, NULL);
     }
@@ -227,19 +235,23 @@ struct queue *queue_new(struct pipeline *pipeline)
                                     : history_topic_add(&pipeline->history, QUEUE_JOBS_TOPIC,
                                                         actor->plan->partitions, TOPIC_REPLICAS);
     queue->topics[QUEUE_LETTERS] =
-        history_topic_add(&pipeline->history, LETTERS_TOPIC, 1, TOPIC_REPLICAS);
+        history_topic_add(&pipeline->history, QUEUE_LETTERS_TOPIC, 1, TOPIC_REPLICAS);
     queue->topics[QUEUE_STATE] =
         history_topic_add(&pipeline->history, "__share_group_state", 1, TOPIC_REPLICAS);
     queue->letters_topic_ms = actor_whim(actor, 50) ? actor_draw(actor, 20000) : 0;
     for (uint32_t i = 0; i < PIPELINE_PARTITIONS_MAX; i++) {
         queue->first_delivered[i] = INT64_MAX;
     }
+    queue->churn = actor->plan->queue.has_churn ? queue_churn_new(pipeline) : NULL;
     return queue;
 }
 
 void queue_free(struct queue *queue)
 {
     actor_stop(&queue->clerk);
+    if (queue->churn != NULL) {
+        queue_churn_free(queue->churn);
+    }
     for (uint32_t i = 0; i < QUEUE_WORKERS; i++) {
         actor_stop(&queue->workers[i].actor);
     }

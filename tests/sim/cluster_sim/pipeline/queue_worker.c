@@ -73,10 +73,10 @@ static void take_error(struct queue_worker *worker, uint32_t partition, int16_t 
     topic_take_error(&worker->actor, queue_of(worker)->topics[QUEUE_JOBS], partition, error);
 }
 
-/* A new leader knows neither the locks nor the last deliveries of the one before. */
+/* The lock may have run out. */
 static void take_outcome(struct queue_worker *worker, uint32_t partition, int16_t error)
 {
-    if (error != WIRE_ERROR_INVALID_RECORD_STATE && error != WIRE_ERROR_INVALID_REQUEST) {
+    if (error != WIRE_ERROR_INVALID_RECORD_STATE) {
         take_error(worker, partition, error);
     }
     for (uint32_t i = 0; i < worker->held_count && error == WIRE_ERROR_NONE; i++) {

@@ -55,16 +55,14 @@ void topic_speak(struct actor *actor)
     client_speak(actor->client, CLIENT_FETCH, FETCH_VERSION);
 }
 
-void topic_produce(struct actor *actor, uint32_t number, uint32_t partition,
-                   struct wire_batch_writer *records, actor_answer answer)
+void topic_produce_at(struct actor *actor, uint32_t broker, const char *name, int32_t partition,
+                      struct wire_batch_writer *records, actor_answer answer)
 {
     struct buf *batch = wire_batch_writer_finish(records);
     struct produce_request_partition_produce_data data = {
-        (int32_t)partition, {batch->data, (int32_t)batch->length_bytes, NULL}};
+        partition, {batch->data, (int32_t)batch->length_bytes, NULL}};
     struct produce_request_topic_produce_data topic = {
-        .name = wire_string_from(actor_topic(actor, number)->name),
-        .partition_data = &data,
-        .partition_data_count = 1};
+        .name = wire_string_from(name), .partition_data = &data, .partition_data_count = 1};
     const struct produce_request body = {.transactional_id.length = -1,
                                          .acks = -1,
                                          .timeout_ms = ACTOR_REQUEST_MS / 2,
@@ -73,7 +71,14 @@ void topic_produce(struct actor *actor, uint32_t number, uint32_t partition,
     struct wire_writer writer;
     produce_request_encode(&body, actor_begin(actor, CLIENT_PRODUCE, &writer), &writer);
     buf_release(batch);
-    actor_send(actor, client_leader(actor->client, number, partition), &writer, answer);
+    actor_send(actor, broker, &writer, answer);
+}
+
+void topic_produce(struct actor *actor, uint32_t number, uint32_t partition,
+                   struct wire_batch_writer *records, actor_answer answer)
+{
+    topic_produce_at(actor, client_leader(actor->client, number, partition),
+                     actor_topic(actor, number)->name, (int32_t)partition, records, answer);
 }
 
 void topic_fetch(struct actor *actor, uint32_t number, int64_t offset, actor_answer answer)

@@ -20,11 +20,13 @@ const struct cluster_topic *topic_look_for(struct actor *actor, uint32_t number)
 void topic_create(struct actor *actor, uint32_t number,
                   struct create_topics_request_creatable_topic_config *configs, int32_t count);
 
-/* Sets the versions for the next two functions. */
+/* Sets the versions for the next three functions. */
 void topic_speak(struct actor *actor);
 /* Finishes the batch and sends it.  The actor must know the leader. */
 void topic_produce(struct actor *actor, uint32_t number, uint32_t partition,
                    struct wire_batch_writer *records, actor_answer answer);
+void topic_produce_at(struct actor *actor, uint32_t broker, const char *name, int32_t partition,
+                      struct wire_batch_writer *records, actor_answer answer);
 /* Reads partition 0 at its leader. */
 void topic_fetch(struct actor *actor, uint32_t number, int64_t offset, actor_answer answer);
 /* Walks fetched batches from *at = 0 on.  Returns false at their end, or at a damaged batch. */
