@@ -87,8 +87,8 @@ def frame(payload):
 
 
 class Connection:
-    def __init__(self, port, tls=None, timeout=None):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=timeout or PATIENCE_SECONDS)
+    def __init__(self, port, tls=None, timeout=None, host="127.0.0.1"):
+        self.socket = socket.create_connection((host, port), timeout=timeout or PATIENCE_SECONDS)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if tls is not None:
             self.socket = tls.wrap_socket(self.socket)

@@ -1,6 +1,7 @@
 """Speaks ShareFetch and ShareAcknowledge by the raw protocol, so that a test decides every step. Leaders do not ask
 for membership, so a worker here joins no group."""
 import collections
+import gzip
 import threading
 import uuid
 
@@ -138,10 +139,13 @@ def ranges(partitions):
 
 
 def letters(data):
-    """Returns (key, value, headers) of the records in uncompressed batches."""
-    found, reader = [], Reader(data)
-    while reader.at < len(data):
-        for _ in range(int.from_bytes(reader.raw(61)[57:], "big")):
+    """Returns (key, value, headers) of the records in batches that are plain or in gzip."""
+    found, batches = [], Reader(data)
+    while batches.at < len(data):
+        head = batches.raw(61)
+        body = batches.raw(int.from_bytes(head[8:12], "big") - 49)
+        reader = Reader(gzip.decompress(body) if head[22] & 7 else body)
+        for _ in range(int.from_bytes(head[57:], "big")):
             record = Reader(nullable_bytes(reader)[1:])
             signed(record), signed(record)
             found.append((nullable_bytes(record), nullable_bytes(record),

@@ -1,4 +1,5 @@
 """Checks the data path of share groups: acquiring, acknowledging, retries and dead letters, also across a change of leader."""
+import base64
 import signal
 import time
 
@@ -187,7 +188,8 @@ def test_dead_letters_wait_for_their_topic(cluster, make_queue, topic_name):
     dead, broker = f"dlq.{topic_name}", cluster.brokers[1]
     queue = make_queue(errors_deadletterqueue_topic_name=dead, errors_deadletterqueue_copy_record_enable="true",
                        share_delivery_count_limit=2, share_retry_backoff_ms=20)
-    queue.send(batch(["a", "b", "c"], key=b"k", compress=True, headers={"trace": "t"}))
+    sent_ms = int(time.time() * 1000)
+    queue.send(batch(["a", "b", "c"], key=b"k", compress=True, first_timestamp=sent_ms, headers={"trace": "t", "__dlq.errors.old": "x"}))
     worker = queue.worker()
     assert worker.take() == [(0, 2, 1)]
     assert worker.acknowledge((0, 2, [REJECT, ACCEPT, RELEASE])) == 0
@@ -198,7 +200,8 @@ def test_dead_letters_wait_for_their_topic(cluster, make_queue, topic_name):
     assert broker.metric("flotilla_share_oldest_record_age_seconds") > 0
     create_topic(queue.brokers, dead, configs=CONSENT)
     wait_for(lambda: queue.brokers.end_offset(dead) == 2, "the dead letters")
-    origin = {"topic": queue.name, "partition": "0", "group": queue.name}
+    origin = {"topic": queue.name, "partition": "0", "group": queue.name, "timestamp": str(sent_ms), "copy": "record",
+              "topic.id": base64.urlsafe_b64encode(queue.id).decode().rstrip("=")}
     expected = [(b"a", {"offset": "0", "delivery.count": "1", "message": "Offset rejected by client."}),
                 (b"c", {"offset": "2", "delivery.count": "2", "message": "Offset delivery count exceeded the threshold."})]
     assert letters(queue.brokers.fetch(dead)["records"]) == [
@@ -206,22 +209,31 @@ def test_dead_letters_wait_for_their_topic(cluster, make_queue, topic_name):
         for value, more in expected]
 
 
-def test_a_letter_that_is_too_large_waits_until_its_topic_takes_it(cluster, make_queue, topic_name):
+def test_a_large_letter_keeps_its_compression_and_holds_up_no_other(make_queue, topic_name):
     dead = f"dlq.{topic_name}"
     queue = make_queue(errors_deadletterqueue_topic_name=dead, errors_deadletterqueue_copy_record_enable="true")
     create_topic(queue.brokers, dead, configs={**CONSENT, "max.message.bytes": "5000"})
-    values = [b"small", b"x" * 3000, b"y" * 3000, b"small too", b"z" * 6000, b"behind"]
+    values = [b"small", b"x" * 3000, b"y" * 2_000_000, bytes(17 << 20), b"behind"]
     queue.send(batch(values, compress=True))
+    queue.send(batch([b"z" * 6000]))
     worker = queue.worker()
     assert worker.take() == [(0, 5, 1)]
     assert worker.acknowledge((0, 5, REJECT)) == 0
-    cluster.brokers[1].wait_for_log(f"because topic {dead} does not take them: raise its max.message.bytes")
-    assert [record.value for record in queue.brokers.records(dead)] == values[:4]
-    queue.send(1)
-    assert worker.take() == [(6, 6, 1)], "the queue goes on"
-    cluster.tool("topic", "configure", dead, "max.message.bytes=10000")
-    wait_for(lambda: queue.brokers.end_offset(dead) >= len(values), "the other letters")
-    assert [record.value for record in queue.brokers.records(dead)] == values
+    wait_for(lambda: queue.brokers.end_offset(dead) == 6, "the letters")
+    stored = queue.brokers.fetch(dead)["records"]
+    assert len(stored) < 12000
+    assert [value or headers["__dlq.errors.copy"] for _, value, headers in letters(stored)] == [
+        *values[:3], "nothing", b"behind", b"z" * 6000]
+
+
+@pytest.mark.parametrize("compress", [False, True])
+def test_a_worker_that_takes_few_records_of_a_batch_receives_only_these(make_queue, compress):
+    queue = make_queue()
+    queue.send(batch([f"job {number}" for number in range(2000)], compress=compress))
+    worker = queue.worker()
+    assert worker.take(max_records=1, share_acquire_mode=1) == [(0, 0, 1)]
+    (received,) = decode(worker.fetch(max_records=2, share_acquire_mode=1)[0]["records"])
+    assert [(record.offset, record.value) for record in received.records] == [(1, b"job 1"), (2, b"job 2")]
 
 
 def test_the_state_of_a_deleted_topic_is_removed_and_a_topic_of_its_name_begins_anew(make_cluster):
@@ -262,7 +274,7 @@ def test_the_next_leader_knows_what_was_acknowledged_and_the_old_one_delivers_no
     leader.pause()
     successor = Worker(queue, wait_for(lambda: next((broker.kafka_port for broker in others if broker.metric("flotilla_share_lag_records") == 2),
                                                     None), "the next leader to report the lag without a worker"))
-    assert successor.take() == [(0, 0, 1), (2, 2, 2)]
+    assert successor.take() == [(2, 2, 2)], "the first worker still holds offset 0"
     assert successor.acknowledge((2, 2, ACCEPT)) == 0
     worker.client.post("share_fetch", 2, group_id="jobs", member_id=worker.member, share_session_epoch=worker.epoch, max_records=9)
     leader.process.send_signal(signal.SIGCONT)
