@@ -10,6 +10,7 @@ A job is "NAME KIND DUE_MS". Each event has "do", "client" and "time_ms", and th
 The run adds these events when the queue is at rest:
 
     topic, letters    jobs                the content of the queue's topic, and of its dead-letter topic
+    counts            accepted, ...       of one partition, as DescribeShareGroupOffsets has them
 """
 import collections
 import itertools
@@ -60,12 +61,19 @@ def came_again(history):
             yield f"{event['client']} got attempt {event['attempt']} of {event['job']} after attempt {max(attempts)} was accepted"
 
 
+def unaccounted(history):
+    known = {"accepted": history.topic.total() - len(history.letters), "dead_letters": len(history.letters)}
+    for name in ("lag", "accepted", "dead_letters", "dropped_by_attempts", "dropped_by_retention", "dropped_by_compaction", "skipped"):
+        if (counted := sum(event.get(name, 0) for event in history.events["counts"])) != known.get(name, 0):
+            yield f"the leaders count {counted} as {name}, not {known.get(name, 0)}"
+
+
 def no_work(history):
     if not history.acceptances or not history.letters:
         yield "the run has no accepted job, or no dead letter"
 
 
-RULES = (lost_job, twice, unfinished, early, came_again, no_work)
+RULES = (lost_job, twice, unfinished, early, came_again, unaccounted, no_work)
 
 
 def check(history):

@@ -8,8 +8,11 @@ import queue_checker
 from cluster import BUILD, wait_for
 from faults import chance_of
 from loop import Processes, Worker, events_in
+from messages import Client
+from network import CLIENTS, why_not
 from observer import Observer
 from run import Periods, World, possible
+from transactional import first_error
 
 CLIENT = BUILD / "tests/chaos/queue_franz_go"
 GROUP, JOBS, LATER, LETTERS = "workers", "jobs", "jobs.later", "dlq.jobs"
@@ -21,7 +24,7 @@ LOCK_MS = 4000  # some pauses last longer
 
 
 class Queue(Processes):
-    def __init__(self, cluster, partitions, rate):
+    def __init__(self, cluster, partitions, rate, prefix):
         self.cluster = cluster
         cluster.create_topic(JOBS, partitions, config="segment.bytes=100000")
         cluster.create_topic(LATER, partitions, config=f"segment.bytes=100000,delay.target={JOBS}")
@@ -32,7 +35,7 @@ class Queue(Processes):
         self.directory.mkdir()
 
         def worker(name, *flags):
-            return Worker(name, [CLIENT, f"--bootstrap={cluster.bootstrap}", f"--rate={rate}", *flags], self.directory)
+            return Worker(name, [*prefix, CLIENT, f"--bootstrap={cluster.bootstrap}", f"--rate={rate}", *flags], self.directory)
 
         self.feeders = [worker("feed", f"--topic={JOBS}"), worker("delay", f"--topic={LATER}", "--delays")]
         self.members = [worker(f"work{number}", f"--topic={JOBS}", f"--group={GROUP}") for number in range(WORKERS)]
@@ -48,6 +51,15 @@ class Queue(Processes):
         described = self.cluster.tool("queue", "describe", GROUP, "-o", "json", check=False)
         return is_forwarded and described.returncode == 0 and json.loads(described.stdout)["lag"] == 0
 
+    def counts(self):
+        for broker in self.cluster.brokers.values():
+            with Client(broker.kafka_port, host=broker.host) as client:
+                (group,) = client.ask("describe_share_group_offsets", 1, with_progress=True,
+                                      groups=[{"group_id": GROUP, "topics": None}])["groups"]
+            if not first_error(group):
+                return group["topics"][0]["partitions"]
+        return None
+
     def finish(self):
         """Kills the feeders, lets the workers finish, and returns the history and the broken promises."""
         problems = []
@@ -59,7 +71,8 @@ class Queue(Processes):
         self.abandon()
         history = queue_checker.History([
             *(event for path in self.directory.glob("*.events") for event in events_in(path)),
-            {"do": "topic", "jobs": self.jobs_in(JOBS)}, {"do": "letters", "jobs": self.jobs_in(LETTERS)}])
+            {"do": "topic", "jobs": self.jobs_in(JOBS)}, {"do": "letters", "jobs": self.jobs_in(LETTERS)},
+            *({"do": "counts", **each} for each in wait_for(self.counts, "the counts of the leaders"))])
         return history, problems + queue_checker.check(history)
 
 
@@ -73,7 +86,8 @@ class QueueWorld(World):
         for number, broker in self.cluster.brokers.items():
             broker.extra.update(shards=1 + number % 2)
         self.cluster.start()
-        self.loop = Queue(self.cluster, self.partitions, rate)  # under this name the faults find the clients
+        prefix = self.network.prefix(CLIENTS) if self.network is not None else []
+        self.loop = Queue(self.cluster, self.partitions, rate, prefix)  # under this name the faults find the clients
         self.observer = Observer(self.cluster, JOBS, self.histories)
         wait_for(lambda: any(member.count("accepted") for member in self.loop.members), "an accepted job")
         for topic in COORDINATED:
@@ -90,8 +104,8 @@ def run(directory, seed, seconds, wanted, brokers, partitions, rate):
     """Runs everything. Returns (history, periods, problems)."""
     subprocess.run(["go", "build", "-buildvcs=false", "-o", CLIENT, "./queue"], cwd=pathlib.Path(__file__).parent / "franz_go",
                    check=True)
-    names = possible(wanted, network="only loopback for the queue")
-    world = QueueWorld(directory, brokers, partitions, LONGEST_PAUSE_SECONDS, False, "clock-step" in names)
+    names = possible(wanted, network=why_not())
+    world = QueueWorld(directory, brokers, partitions, LONGEST_PAUSE_SECONDS, not why_not(), "clock-step" in names)
     history, periods, problems = queue_checker.History([]), None, []
     try:
         world.start(seed, rate)
