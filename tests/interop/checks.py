@@ -120,6 +120,9 @@ SHARE_CHECKS = {
     "share_retry": "a released job comes again with a higher count; given-up and rejected jobs become dead letters",
     "share_handover": "the job of a killed worker goes to another",
     "share_committed": "with read_committed a worker gets no aborted job",
+    "share_delayed": "200 delayed jobs that fall due together run once each, one at a time on all four workers",
+    "share_ordering": "with share.ordering=key, a job waits for the earlier ones of its key, through a retry",
+    "share_long_job": "a job with a lock of 12 hours goes to no second worker when its leader is drained or restarted",
     "share_restart": "a worker goes on over kill -9 of all brokers, and gets no accepted job again",
 }
 

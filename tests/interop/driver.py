@@ -18,7 +18,7 @@ Clients of the consumer protocol also know:
 
 Clients with a share consumer also know:
 
-    share TOPIC GROUP                 subscribes with explicit acknowledgements
+    share TOPIC GROUP COUNT           subscribes with explicit acknowledgements and this max.poll.records
     take                              answers VALUE#DELIVERY_COUNT of the jobs that have come
     settle accept|release|reject      acknowledges these jobs, and waits for the brokers
 """

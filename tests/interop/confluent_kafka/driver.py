@@ -58,8 +58,8 @@ class Actor:
     def save(self, topic, partition, offset):
         self.reader.commit(offsets=[TopicPartition(topic, int(partition), int(offset))], asynchronous=False)
 
-    def share(self, topic, group):
-        self.reader = ShareConsumer({**self.base, "group.id": group, "share.acknowledgement.mode": "explicit"})
+    def share(self, topic, group, count):
+        self.reader = ShareConsumer({**self.base, "group.id": group, "share.acknowledgement.mode": "explicit", "max.poll.records": count})
         self.reader.subscribe([topic])
 
     def take(self):

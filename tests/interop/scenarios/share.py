@@ -1,7 +1,10 @@
 """The share consumers of client libraries (KIP-932), and Apache Kafka's tools for share groups."""
+import contextlib
+import time
+
 from cluster import PATIENCE_SECONDS, wait_for
 from confluent_kafka import Producer
-from driver import Actor, Driver
+from driver import Actor, Driver, Refused
 
 from .base import CONFIG, HEARTBEAT_MS, DrivenScenario
 from .tools import Tools
@@ -10,9 +13,9 @@ SHARE_CONFIG = {**CONFIG, "share_topic_partitions": 3, "group_share_heartbeat_in
 
 
 class Worker(Actor):
-    def __init__(self, driver, topic):
+    def __init__(self, driver, topic, count=500):
         super().__init__(driver)
-        self.do("share", topic, topic)
+        self.do("share", topic, topic, count)
 
     def work(self, outcome="accept"):
         jobs = self.do("take")
@@ -92,6 +95,95 @@ class Share(DrivenScenario):
             assert producer.flush(PATIENCE_SECONDS) == 0
             (producer.abort_transaction if value == "aborted" else producer.commit_transaction)(PATIENCE_SECONDS)
         Worker(self.driver, topic).expect_jobs("first#1", "last#1")
+
+    def wait_for_members(self, group, workers):
+        def are_assigned():
+            assert not any(worker.work() for worker in workers)
+            described = self.ask(lambda answer: answer["groups"][0], "share_group_describe", 1, group_ids=[group])
+            return sum(bool(each["assignment"]["topic_partitions"]) and each["member_epoch"] == described["group_epoch"]
+                       for each in described["members"]) == len(workers)
+        wait_for(are_assigned, "an assignment for each worker")
+
+    def share_delayed(self):
+        topic = self.queue("delayed", partitions=4)
+        self.cluster.create_topic("delayed.later", config=f"delay.target={topic}")
+        workers = {Worker(self.driver, topic, 1): [] for _ in range(4)}
+        self.wait_for_members(topic, workers)
+        producer = Producer({"bootstrap.servers": self.cluster.bootstrap, "compression.type": "lz4"})
+        due = {"deliver-at": str(int(time.time() * 1000) + 2000)}
+        for number in range(200):
+            producer.produce("delayed.later", f"job{number}", headers=due)
+        assert producer.flush(PATIENCE_SECONDS) == 0
+
+        def are_finished():
+            for worker, done in workers.items():
+                jobs = worker.work()
+                assert len(jobs) <= len(self.cluster.brokers), "a client asks each broker for one job"
+                done += jobs
+            return sum(map(len, workers.values())) >= 200
+
+        wait_for(are_finished, "all jobs")
+        assert sorted(job for done in workers.values() for job in done) == sorted(f"job{number}#1" for number in range(200))
+        assert min(map(len, workers.values())) >= 20
+
+    def share_ordering(self):
+        topic = self.queue("ordering", "share.ordering=key")
+        producer = Producer({"bootstrap.servers": self.cluster.bootstrap, "linger.ms": 500})
+        for number in range(20):
+            for key in "abc":
+                producer.produce(topic, f"{key}{number}", key, headers={"padding": "x" * 100})
+        assert producer.flush(PATIENCE_SECONDS) == 0
+        worker = Worker(self.driver, topic)
+        worker.expect_jobs("a0#1", "b0#1", "c0#1", outcome="release")
+        workers, done = [worker, Worker(self.driver, topic, 1), Worker(self.driver, topic, 1)], []
+
+        def are_finished():
+            held = {each: each.work(None) for each in workers}
+            jobs = [job for some in held.values() for job in some]
+            assert len({job[0] for job in jobs}) == len(jobs), f"{jobs} are held together"
+            for each in filter(held.get, workers):
+                each.do("settle", "accept")
+            done.extend(jobs)
+            return len(done) >= 60
+
+        wait_for(are_finished, "all jobs")
+        assert sorted(done, key=lambda job: job[0]) == [f"{key}{number}#{1 if number else 2}" for key in "abc" for number in range(20)]
+
+    def hold_through(self, name, change):
+        topic = self.queue(name, "share.record.lock.duration.ms=43200000")
+        holder = Worker(self.driver, topic)
+        self.write(topic, [(0, "long")])
+        holder.expect_jobs("long#1", outcome=None)
+        leader = self.cluster.leader_of(topic)
+        change(leader)
+        wait_for(lambda: self.cluster.leader_of(topic) is not leader, "another leader")
+        other = Worker(self.driver, topic)
+        wait_for(lambda: self.write(topic, [(0, "short")]) or self.works_without(other, "long"), "a job for the other worker")
+        with contextlib.suppress(Refused):  # a client that knows the new leader drops its acknowledgement
+            holder.do("settle", "accept")
+
+        def is_finished():
+            self.works_without(other, "long")
+            with contextlib.suppress(Refused):
+                assert "long#2" not in holder.work()
+            return self.lag(topic) == [0]
+
+        return leader, is_finished
+
+    @staticmethod
+    def works_without(worker, value):
+        jobs = worker.work()
+        assert not any(job.startswith(value) for job in jobs), f"a second worker has got {jobs}"
+        return jobs
+
+    def share_long_job(self):
+        leader, is_finished = self.hold_through("drained", lambda broker: self.cluster.tool("cluster", "drain", str(broker.number)))
+        wait_for(is_finished, "the end of the job after a drain")
+        self.cluster.tool("cluster", "undrain", str(leader.number))
+        leader, is_finished = self.hold_through("stopped", lambda broker: broker.stop())
+        leader.start()
+        self.cluster.wait_until_ready()
+        wait_for(is_finished, "the end of the job after a restart")
 
     def share_restart(self):
         topic = self.queue("restart")

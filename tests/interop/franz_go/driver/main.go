@@ -132,6 +132,7 @@ func (a *actor) Do(command string, words []string) (answer []string, err error) 
 			Offset: report.Number[int64](words[2]) - 1, LeaderEpoch: -1})
 	case "share":
 		a.client, err = kgo.NewClient(append(a.options, kgo.ShareGroup(words[1]), kgo.ConsumeTopics(words[0]),
+			kgo.ShareMaxRecords(report.Number[int32](words[2])),
 			kgo.FetchMaxWait(200*time.Millisecond), kgo.ShareAckCallback(func(_ *kgo.Client, results kgo.ShareAckResults) {
 				a.settled = errors.Join(a.settled, results.Error())
 			}))...)

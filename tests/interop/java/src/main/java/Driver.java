@@ -63,7 +63,7 @@ public final class Driver {
                 consumer.assignment().forEach(held -> answer.add(held.topic() + ":" + held.partition()));
             case "save" -> consumer.commitSync(offset(words.next(), words.nextInt(), words.nextLong()));
             case "share" -> worker = (Worker) Class.forName("ShareWorker").getConstructors()[0]
-                .newInstance(bootstrap, words.next(), words.next());
+                .newInstance(bootstrap, words.next(), words.next(), words.nextInt());
             case "take" -> answer.addAll(worker.take());
             case "settle" -> worker.settle(words.next());
             case "close" -> close();

@@ -14,9 +14,9 @@ public final class ShareWorker implements Driver.Worker {
     private final KafkaShareConsumer<String, String> consumer;
     private ConsumerRecords<String, String> jobs;
 
-    public ShareWorker(String bootstrap, String topic, String group) {
-        Map<String, Object> config =
-            Map.of("bootstrap.servers", bootstrap, "group.id", group, "share.acknowledgement.mode", "explicit");
+    public ShareWorker(String bootstrap, String topic, String group, int count) {
+        Map<String, Object> config = Map.of("bootstrap.servers", bootstrap, "group.id", group,
+            "share.acknowledgement.mode", "explicit", "max.poll.records", count);
         consumer = new KafkaShareConsumer<>(config, new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of(topic));
     }
