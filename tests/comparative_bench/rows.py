@@ -28,6 +28,11 @@ QUEUE_LOADS: dict[str, dict[str, object]] = {
     "jobs, 4 workers that acknowledge 500 at a time": {"workers": 4, "take": 500},
     "jobs, 16 workers that acknowledge each": {"workers": 16},
     "jobs of 10 ms, 200 workers, 1 % poison": {"workers": 200, "work-ms": 10, "poison-every": 100}}
+SLOW_JOBS: dict[str, dict[str, object]] = {
+    "no order": {},
+    "10 % fail, back-off of a minute": {"fail-percent": 10, "backoff-ms": 60_000, "seconds": 90},
+    "order of 1,000 keys": {"keys": 1000},
+    "order by a consumer group": {"keys": 1000, "consumer-group": "true"}}
 FIRST_WARM_FACTOR = 2  # times the warm-up of a load, for each broker of a new cluster
 FAN_OUT, FAN_OUT_MESSAGES = 20, 100_000
 JAVA_LEAD_IN_FACTOR = 3  # times the length of its load
@@ -368,6 +373,16 @@ def queues(bench: Bench) -> None:
                 bench.note(work, "CPU µs a job", system.name, answer["cpu"] * 1e6 / answer["count"])
 
 
+def slow_jobs(bench: Bench) -> None:
+    """Measures the features of queues that Kafka lacks."""
+    with Flotilla(OURS, bench.places, 3) as system:
+        system.start()
+        for _ in bench.turns([system]):
+            for work, flags in SLOW_JOBS.items():
+                answer = finish_jobs(bench, system, {"workers": 50, "work-ms": 20, **flags})
+                bench.note(f"jobs of 20 ms, 50 workers, {work}", "jobs/s", system.name, answer["rate"])
+
+
 def limits(bench: Bench) -> None:
     """Measures the machine and the client without any contestant."""
     client = [str(bench.places.build / "tests/comparative_bench/bench_load"), "produce", "test.mock.num.brokers=3",
@@ -391,7 +406,7 @@ SHARED_ROWS: dict[int, list[SharedRow]] = {
     3: [*ceiling.ROWS, produce_100b, produce_1kib, produce_100_partitions, java, consumed, fan_out, lasting, cold, tls,
         latency, end_to_end, idle, busy, failover],
     1: [alone_100b, alone_1kib]}
-OWN_ROWS: list[Callable[[Bench], None]] = [start, limits, many, transactions, rebalance, queues]
+OWN_ROWS: list[Callable[[Bench], None]] = [start, limits, many, transactions, rebalance, queues, slow_jobs]
 ROW_NAMES = [row.__name__ for rows in SHARED_ROWS.values() for row in rows] + [row.__name__ for row in OWN_ROWS]
 DISK_ROWS = ["lasting", "cold", "limits"]  # these measure nothing on a memory disk
 GROUPS = {"summary": ["ceiling_100b", "ceiling_lz4", "ceiling_producers", "ceiling_reads", "produce_1kib", "idle",

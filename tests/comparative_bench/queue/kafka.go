@@ -3,6 +3,8 @@ package main
 
 import (
 	"context"
+	"math/rand"
+	"strconv"
 	"strings"
 	"time"
 
@@ -28,20 +30,44 @@ func connect(options ...kgo.Opt) *kgo.Client {
 func openShareGroup() queue {
 	producer := connect(kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerBatchMaxBytes(batchBytes))
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: groupResource, ResourceName: *topic,
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-			{Name: "share.auto.offset.reset", Value: kmsg.StringPtr("earliest")}},
-	}}
+	group := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: groupResource, ResourceName: *topic}
+	set := func(name, value string) {
+		group.Configs = append(group.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: name, Value: &value})
+	}
+	set("share.auto.offset.reset", "earliest")
+	if *keys > 0 {
+		set("share.ordering", "key")
+	}
+	if *backoffMs > 0 {
+		set("share.retry.backoff.ms", strconv.Itoa(*backoffMs))
+	}
+	request.Resources = append(request.Resources, group)
 	check(kerr.ErrorForCode(must(request.RequestWith(background, producer)).Resources[0].ErrorCode))
 	return shareGroup{producer}
 }
 
 func (group shareGroup) send(job []byte) {
-	group.producer.Produce(background, &kgo.Record{Topic: *topic, Value: job}, func(_ *kgo.Record, err error) { check(err) })
+	record := &kgo.Record{Topic: *topic, Value: job}
+	if *keys > 0 {
+		record.Key = []byte(strconv.Itoa(rand.Intn(*keys)))
+	}
+	group.producer.Produce(background, record, func(_ *kgo.Record, err error) { check(err) })
+}
+
+func consume(attempt func([]byte) bool, finished func(int)) {
+	client := connect(kgo.ConsumerGroup(*topic), kgo.ConsumeTopics(*topic))
+	for {
+		client.PollRecords(background, *take).EachRecord(func(record *kgo.Record) {
+			attempt(record.Value)
+			finished(1)
+		})
+	}
 }
 
 func (shareGroup) work(attempt func([]byte) bool, finished func(int)) {
+	if *asLog {
+		consume(attempt, finished)
+	}
 	client := connect(kgo.ShareGroup(*topic), kgo.ConsumeTopics(*topic), kgo.ShareMaxRecords(int32(*take)),
 		kgo.ShareMaxRecordsStrict(), kgo.ShareAckCallback(func(_ *kgo.Client, results kgo.ShareAckResults) {
 			for _, result := range results {

@@ -9,6 +9,7 @@ import (
 	"flag"
 	"fmt"
 	"log"
+	"math/rand"
 	"os"
 	"sync/atomic"
 	"time"
@@ -30,6 +31,10 @@ var (
 	take        = flag.Int("take", 1, "jobs that a worker holds and acknowledges together")
 	workMs      = flag.Int("work-ms", 0, "time that an attempt takes")
 	poisonEvery = flag.Int("poison-every", 0, "one of so many jobs always fails; 0: none")
+	failPercent = flag.Int("fail-percent", 0, "share of the attempts that fail")
+	backoffMs   = flag.Int("backoff-ms", 0, "share.retry.backoff.ms; Flotilla alone has it")
+	keys        = flag.Int("keys", 0, "keys whose order is kept; 0: none")
+	asLog       = flag.Bool("consumer-group", false, "read with a consumer group in place of a share group")
 	seconds     = flag.Int("seconds", 0, "length of the measurement")
 )
 
@@ -55,7 +60,7 @@ func keepBacklog(jobs queue, done *atomic.Int64) {
 	good, bad := make([]byte, *size), make([]byte, *size)
 	bad[0] = poison
 	for sent := int64(1); ; sent++ {
-		for sent-done.Load() > backlog {
+		for sent-done.Load()*100/int64(100-*failPercent) > backlog {
 			time.Sleep(10 * time.Millisecond)
 		}
 		jobs.send(good)
@@ -67,7 +72,7 @@ func keepBacklog(jobs queue, done *atomic.Int64) {
 
 func attempt(job []byte) bool {
 	time.Sleep(time.Duration(*workMs) * time.Millisecond)
-	return job[0] != poison
+	return job[0] != poison && rand.Intn(100) >= *failPercent
 }
 
 func main() {
@@ -90,7 +95,7 @@ func main() {
 		})
 	}
 	// A system that starves some workers is measured all the same.
-	for begin := time.Now(); working.Load() < int64(*workers) && time.Since(begin) < warmMax; {
+	for begin := time.Now(); working.Load() < int64(*workers) && !(*asLog && working.Load() > 0) && time.Since(begin) < warmMax; {
 		time.Sleep(100 * time.Millisecond)
 	}
 	fmt.Println("ready")
