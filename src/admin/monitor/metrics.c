@@ -392,7 +392,7 @@ static const struct metric_row rows[] = {
            "Records that share groups have written to their dead-letter topics."),
     BROKER("flotilla_share_dropped_records_total", "reason=\"given_up\"", "counter", share.dropped,
            "Records that ended neither accepted nor as dead letters: given up by a group without a "
-           "dead-letter topic, or deleted from the log first."),
+           "dead-letter topic, deleted by retention or DeleteRecords, or removed by compaction."),
     BROKER("flotilla_share_dropped_records_total", "reason=\"deleted\"", "counter", share.overtaken,
            ""),
     BROKER("flotilla_share_dropped_records_total", "reason=\"compacted\"", "counter",

@@ -74,7 +74,7 @@ bool filtered_view_decide(struct filtered_view *filtered, const struct cluster_v
     if (http_client == NULL || access_exempts(shard->config, http_client->principal)) {
         return true;
     }
-    size_t total = view->topic_count + view->group_count;
+    size_t total = view->topic_count + view->group_count + view->queue_count;
     filtered->permissions = memory_allocate_zeroed(total);
     bool is_decided = true;
     for (size_t first = 0; is_decided && first < total; first += TURN_NAMES) {

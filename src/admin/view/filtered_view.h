@@ -7,13 +7,14 @@
 #ifndef ADMIN_VIEW_FILTERED_VIEW_H
 #define ADMIN_VIEW_FILTERED_VIEW_H
 
+#include "admin/view/view_backlog.h"
 #include "admin/view/view_lag.h"
 
 enum view_permission { VIEW_MAY_DESCRIBE = 1, VIEW_MAY_DESCRIBE_CONFIGS = 2 };
 
 struct filtered_view {
     const struct cluster_view *view;
-    uint8_t *permissions; /* enum view_permission for each topic, then for each group; NULL: all
+    uint8_t *permissions; /* enum view_permission for each topic, group and queue; NULL: all
                              permissions */
 };
 
@@ -38,6 +39,13 @@ static inline bool filtered_view_has_reading(const struct filtered_view *filtere
 {
     return filtered_view_has_group(filtered, reading->group) &&
            filtered_view_has_topic(filtered, reading->topic, VIEW_MAY_DESCRIBE);
+}
+
+static inline bool filtered_view_has_backlog(const struct filtered_view *filtered,
+                                             const struct view_backlog *backlog)
+{
+    return filtered_view_has_group(filtered, backlog->queue) &&
+           filtered_view_has_topic(filtered, backlog->topic, VIEW_MAY_DESCRIBE);
 }
 
 /* Returns the lag of a group in the topics that the HTTP client sees. */

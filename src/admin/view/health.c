@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 /* The alert rules warn earlier.  Scripts wait for a healthy cluster, so these limits mean haste. */
 #define DISK_FREE_PARTS 20 /* a twentieth */
@@ -18,6 +19,7 @@
 /* From these on writes crawl, even if all brokers are alike. */
 #define SLOW_FLUSH_MS 500
 #define SLOW_LINK_MS 250
+#define STALLS_NAMED_MAX 10
 
 enum problem {
     NO_CONTROLLER,
@@ -55,6 +57,8 @@ enum problem {
     RETENTION_PAUSED,
     OBJECTS_AHEAD,
     OBJECTS_LOST,
+    QUEUE_STALLED,
+    DELAY_STALLED,
 };
 
 #define MAKE_ROOM                                                                                  \
@@ -146,6 +150,12 @@ static const struct problem_row {
     [UNDER_MIN_ISR] = {"under_min_isr_partitions", false,
                        "Writes with acks=all fail. Start the brokers that are down, or lower "
                        "min.insync.replicas."},
+    [QUEUE_STALLED] =
+        {"queue_stalled", false,
+         "The jobs go on once the cause is mended; `flotilla queue describe` shows them."},
+    [DELAY_STALLED] = {"delay_topic_stalled", false,
+                       "The messages go on once the cause is mended; `flotilla topic describe` "
+                       "shows the target."},
 };
 
 struct findings {
@@ -388,6 +398,57 @@ static void check_partitions(struct findings *findings, const struct filtered_vi
                 count == 1 ? "partition has" : "partitions have", lack, example);
 }
 
+static const char *full_stop(const char *text)
+{
+    const char *last = strrchr(text, '.');
+    return last != NULL && last[1] == 0 ? "" : ".";
+}
+
+/* Hidden queues count without their names, so that all HTTP clients get the same status. */
+static void check_queues(struct findings *findings, const struct filtered_view *filtered)
+{
+    int64_t count = 0;
+    int64_t named = 0;
+    for (size_t i = 0; i < filtered->view->topic_count; i++) {
+        const struct view_topic *topic = &filtered->view->topics[i];
+        for (const struct view_backlog *each = topic->backlogs; each != NULL; each = each->next) {
+            count += each->obstacle != NULL;
+            if (each->obstacle != NULL && named < STALLS_NAMED_MAX &&
+                filtered_view_has_backlog(filtered, each)) {
+                named++;
+                add_problem(findings, QUEUE_STALLED, "In queue %s of topic %s, %s%s",
+                            each->queue->name, topic->name, each->obstacle,
+                            full_stop(each->obstacle));
+            }
+        }
+    }
+    if (count > named) {
+        add_problem(findings, QUEUE_STALLED, "Jobs are stalled in %" PRId64 " %squeue%s.",
+                    count - named, named > 0 ? "more " : "", plural(count - named));
+    }
+}
+
+static void check_delay_topics(struct findings *findings, const struct filtered_view *filtered)
+{
+    int64_t count = 0;
+    int64_t named = 0;
+    for (size_t i = 0; i < filtered->view->topic_count; i++) {
+        const struct view_topic *topic = &filtered->view->topics[i];
+        const char *obstacle = topic->delay.obstacle;
+        count += obstacle != NULL;
+        if (obstacle != NULL && named < STALLS_NAMED_MAX &&
+            filtered_view_has_topic(filtered, topic, VIEW_MAY_DESCRIBE)) {
+            named++;
+            add_problem(findings, DELAY_STALLED, "In delay topic %s, %s%s", topic->name, obstacle,
+                        full_stop(obstacle));
+        }
+    }
+    if (count > named) {
+        add_problem(findings, DELAY_STALLED, "Messages are stalled in %" PRId64 " %sdelay topic%s.",
+                    count - named, named > 0 ? "more " : "", plural(count - named));
+    }
+}
+
 void health_judge(const struct filtered_view *filtered, json_t *document)
 {
     const struct cluster_view *view = filtered->view;
@@ -422,6 +483,8 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
     }
     check_partitions(&findings, filtered, PARTITIONS_IN_ONE_RACK, view->needing_one_rack,
                      "no majority without one of the racks");
+    check_queues(&findings, filtered);
+    check_delay_topics(&findings, filtered);
     const char *status = json_array_size(findings.problems) > 0 ? "warning" : "ok";
     json_object_set_new(document, "status",
                         json_string(findings.critical_count > 0 ? "critical" : status));

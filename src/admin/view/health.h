@@ -3,7 +3,8 @@
  * health.h -- finds what is wrong with the cluster, and says how to fix it.
  *
  * A problem is critical when clients cannot work, and a warning when the next fault may stop them.
- * Consumers that lag are no problem of the cluster.
+ * Consumers that lag and queues without workers are no problem of the cluster.  Records that a
+ * broker cannot pass on are a warning.
  *
  * Does no I/O.  Locality: the owner of the view.
  */

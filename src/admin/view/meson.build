@@ -4,6 +4,7 @@ admin_sources += files(
   'may_stop.c',
   'observer.c',
   'view.c',
+  'view_backlog.c',
   'view_json.c',
   'view_lag.c',
   'view_layout.c',

@@ -45,11 +45,11 @@ static int64_t clock_ms(void)
 
 /* ---- Making a view ---- */
 
-static struct broker_call report_call(const struct view_broker *broker)
+static struct broker_call report_call(const struct view_broker *broker, bool is_whole)
 {
-    struct survey_broker_request request;
+    const struct survey_broker_request request = {
+        .omits_groups = !is_whole, .omits_replicas = !is_whole, .with_backlogs = true};
     struct wire_writer body;
-    survey_broker_request_init(&request);
     wire_writer_init(&body, 8);
     survey_broker_request_encode(&request, broker->report_version, &body);
     return (struct broker_call){
@@ -68,7 +68,7 @@ static void collect_reports(const struct observer *observer, struct cluster_view
     for (size_t i = 0; i < view->broker_count; i++) {
         struct view_broker *broker = &view->brokers[i];
         if (broker->id == view->own_id || (asks_all && broker->is_live && !broker->is_too_old)) {
-            calls[count++] = report_call(broker);
+            calls[count++] = report_call(broker, true);
         } else if (asks_all) {
             broker->report_state = broker->is_live ? REPORT_TOO_OLD : REPORT_DOWN;
         }
@@ -84,6 +84,24 @@ static void collect_reports(const struct observer *observer, struct cluster_view
             broker->report_state =
                 calls[i].outcome == RELAY_TOO_OLD ? REPORT_TOO_OLD : REPORT_SILENT;
         }
+    }
+}
+
+static void collect_backlogs(const struct observer *observer, struct cluster_view *view)
+{
+    const bool *is_asked = view_ask_backlogs(view);
+    struct broker_call *calls = view_allocate(view, view->broker_count, sizeof *calls);
+    size_t count = 0;
+    for (size_t i = 0; i < view->broker_count; i++) {
+        if (is_asked[i]) {
+            calls[count++] = report_call(&view->brokers[i], false);
+        }
+    }
+    if (count > 0) {
+        broker_calls_run(observer->broker, NULL, calls, count, WAIT_MS);
+    }
+    for (size_t i = 0; i < count; i++) {
+        view_take_backlogs(view, view_broker(view, calls[i].broker_id), calls[i].response);
     }
 }
 
@@ -130,7 +148,9 @@ static struct cluster_view *make_view(const struct observer *observer,
         return NULL;
     }
     view_sum(view, cache->view);
+    collect_backlogs(observer, view);
     measure_lag(observer, view, cache->view);
+    view_sum_backlogs(view, cache->view);
     return view;
 }
 

@@ -7,7 +7,7 @@
  * clients share a view.  The JSON documents show the reports of all brokers.  Metrics show only
  * this broker's, because Prometheus asks every broker.
  *
- * Locality: any thread that may block, for about two seconds at worst.
+ * Locality: any thread that may block, for about three seconds at worst.
  */
 #ifndef ADMIN_VIEW_OBSERVER_H
 #define ADMIN_VIEW_OBSERVER_H

@@ -107,6 +107,11 @@ const struct view_group *view_group(const struct cluster_view *view, const char 
     return bsearch(&name, view->groups, view->group_count, sizeof *view->groups, compare_names);
 }
 
+const struct view_group *view_queue(const struct cluster_view *view, const char *name)
+{
+    return bsearch(&name, view->queues, view->queue_count, sizeof *view->queues, compare_names);
+}
+
 static struct view_replica *replica_on(const struct view_partition *partition, uint32_t broker_id)
 {
     for (uint32_t i = 0; partition != NULL && i < partition->replica_count; i++) {
@@ -131,7 +136,7 @@ static void take_replica(struct cluster_view *view, struct view_broker *broker,
     }
 }
 
-void view_take_report(struct cluster_view *view, struct view_broker *broker, struct buf *body)
+static bool decode_report(struct cluster_view *view, struct view_broker *broker, struct buf *body)
 {
     struct wire_cursor cursor;
     struct survey_broker_response report;
@@ -140,10 +145,25 @@ void view_take_report(struct cluster_view *view, struct view_broker *broker, str
     view->arena.limit_bytes = view->arena.used_bytes + 32 * body->length_bytes + 4096;
     bool is_read = survey_broker_response_decode(&report, broker->report_version, &cursor);
     view->arena.limit_bytes = ARENA_BYTES_MAX;
+    if (is_read) {
+        broker->backlogs = report;
+    }
+    return is_read;
+}
+
+void view_take_backlogs(struct cluster_view *view, struct view_broker *broker, struct buf *body)
+{
+    broker->has_missed_lag = body == NULL || !decode_report(view, broker, body);
+}
+
+void view_take_report(struct cluster_view *view, struct view_broker *broker, struct buf *body)
+{
+    bool is_read = decode_report(view, broker, body);
     broker->report_state = is_read ? REPORT_GIVEN : REPORT_SILENT;
     if (!is_read) {
         return;
     }
+    const struct survey_broker_response report = broker->backlogs;
     broker->report = report;
     if (broker->report_version >= 4) { /* newer than the last ping */
         broker->fitness = fitness_from_wire(report.fitness);
@@ -296,7 +316,23 @@ static void separate_namesakes(struct cluster_view *view)
             group->name = longer;
         }
     }
-    qsort(view->groups, view->group_count, sizeof *view->groups, compare_names);
+}
+
+static int compare_kinds(const void *left, const void *right)
+{
+    int order = ((const struct view_group *)left)->reported->is_queue -
+                ((const struct view_group *)right)->reported->is_queue;
+    return order != 0 ? order : compare_names(left, right);
+}
+
+static void separate_queues(struct cluster_view *view)
+{
+    qsort(view->groups, view->group_count, sizeof *view->groups, compare_kinds);
+    while (view->group_count > 0 && view->groups[view->group_count - 1].reported->is_queue) {
+        view->group_count--;
+        view->queue_count++;
+    }
+    view->queues = view->groups + view->group_count;
 }
 
 /* Two brokers can name one group for a moment, while its coordinator changes. */
@@ -326,6 +362,7 @@ static void list_groups(struct cluster_view *view)
         }
     }
     separate_namesakes(view);
+    separate_queues(view);
 }
 
 void view_sum(struct cluster_view *view, const struct cluster_view *before)
@@ -381,6 +418,9 @@ int64_t view_refresh_ms(const struct cluster_view *view)
     size_t cost_ms = view->partitions.count / 2 + 2 * (view->topic_count + view->group_count);
     for (size_t i = 0; i < view->group_count; i++) {
         cost_ms += view->groups[i].position_count / 4;
+    }
+    for (size_t i = 0; i < view->queue_count; i++) {
+        cost_ms += 2 + view->queues[i].share_count / 4;
     }
     return cost_ms < REFRESH_MS_MAX ? 1000 * (1 + (int64_t)cost_ms / 1000) : REFRESH_MS_MAX;
 }

@@ -2,12 +2,13 @@
  *
  * view.h -- the cluster view: brokers, topics, partitions and consumer groups at one moment.
  *
- * A view is made in four steps:
+ * A view is made in five steps:
  *
  *  1. Shard 0 adds the brokers, topics and leaders that it knows (view_layout.h).
  *  2. view_take_report() adds the response of each broker, and view_sum() adds them up.
  *  3. The leaders of partitions say what lies behind the committed offsets (view_lag.h).
  *  4. view_sum_lag() adds that up.
+ *  5. view_sum_backlogs() adds up the queues and the delay topics (view_backlog.h).
  *
  * Rates come from the difference to the view before.  A view points into no other one.
  *
@@ -59,7 +60,8 @@ struct view_broker {
     int64_t leaders;
     int64_t replicas_without_vote;
     enum view_report_state report_state;
-    bool has_missed_lag; /* MeasureLag got no response */
+    bool has_missed_lag;                    /* a question on lag or backlogs got no response */
+    struct survey_broker_response backlogs; /* the report, or a part of it in its place */
     /* With REPORT_GIVEN: */
     struct buf *report_bytes; /* a reference */
     struct survey_broker_response report;
@@ -105,6 +107,15 @@ struct view_mirror {
     bool is_unheard;   /* by some leader */
 };
 
+/* The state of a delay topic.  The numbers are UNKNOWN unless every leader has told its part. */
+struct view_delay {
+    const char *target;   /* NULL: the topic is no delay topic */
+    const char *obstacle; /* NULL: none is known */
+    int64_t waiting;
+    int64_t next_due_ms; /* also UNKNOWN when nothing waits */
+    uint32_t told_partitions;
+};
+
 struct view_topic {
     const char *name;
     bool is_internal;
@@ -123,9 +134,11 @@ struct view_topic {
     int64_t remote_bytes;     /* in tiered storage; UNKNOWN: not tiered */
     int64_t own_remote_bytes; /* of the partitions that this broker leads */
     struct view_mirror mirror;
+    struct view_delay delay;
     struct traffic traffic;
     int64_t totals[FLOWS];         /* never fall, even when a replica moves away */
     struct view_reading *readings; /* a list, by the name of the group */
+    struct view_backlog *backlogs; /* a list, by the name of the queue */
 };
 
 /* The lag of a group in one partition, or the sum of several. */
@@ -177,6 +190,10 @@ struct view_group {
     size_t position_count;
     struct view_reading *readings;
     size_t reading_count;
+    /* A queue has these in place of positions and readings: */
+    struct view_share *shares; /* by Raft group id */
+    size_t share_count;
+    bool knows_states; /* the leader that stores them has listed them */
 };
 
 struct cluster_view {
@@ -200,6 +217,8 @@ struct cluster_view {
     struct map partitions;     /* Raft group id -> struct view_partition */
     struct view_group *groups; /* by name */
     size_t group_count;
+    struct view_group *queues; /* the share groups, by name; they follow the groups in one array */
+    size_t queue_count;
     int64_t omitted_groups;
     int64_t brokers_live;
     int64_t needing_one_rack;
@@ -223,6 +242,8 @@ void view_index(struct cluster_view *view);
 /* Takes over the reference to the body of a SurveyBroker response.  A malformed one counts as none.
  */
 void view_take_report(struct cluster_view *view, struct view_broker *broker, struct buf *body);
+/* Does the same for a response that has only backlogs.  body NULL: none came. */
+void view_take_backlogs(struct cluster_view *view, struct view_broker *broker, struct buf *body);
 /* Adds up the reports.  before may be NULL. */
 void view_sum(struct cluster_view *view, const struct cluster_view *before);
 
@@ -230,6 +251,7 @@ void view_sum(struct cluster_view *view, const struct cluster_view *before);
 struct view_broker *view_broker(const struct cluster_view *view, uint32_t id);
 const struct view_topic *view_topic(const struct cluster_view *view, const char *name);
 const struct view_group *view_group(const struct cluster_view *view, const char *name);
+const struct view_group *view_queue(const struct cluster_view *view, const char *name);
 
 /* Returns the amount a second, or UNKNOWN. */
 double view_rate(const struct cluster_view *view, const struct traffic *traffic, enum flow flow);

@@ -251,6 +251,33 @@ static json_t *mirror_row(const struct cluster_view *view, const struct view_mir
     return row;
 }
 
+/* The target is a config too. */
+static json_t *delay_row(const struct view_delay *delay, bool has_configs)
+{
+    return json_pack("{ss? so so ss?}", "target", has_configs ? delay->target : NULL, "waiting",
+                     number(delay->waiting), "next_due_ms", number(delay->next_due_ms), "obstacle",
+                     delay->obstacle);
+}
+
+static void append_backlogs(const struct writing *writing, json_t *rows,
+                            const struct view_topic *topic)
+{
+    for (const struct view_backlog *each = topic->backlogs; each != NULL; each = each->next) {
+        if (!filtered_view_has_backlog(writing->filtered, each)) {
+            continue;
+        }
+        json_t *row = append(rows, named(each->queue->name));
+        set(row, "topic", json_string(topic->name));
+        set(row, "members", number(each->queue->reported->workers));
+        set(row, "lag", number(backlog_figure(each, each->lag)));
+        set(row, "lag_seconds", fraction((double)backlog_age_ms(each) / 1e3));
+        set(row, "in_flight", number(backlog_figure(each, each->held)));
+        set(row, "retrying", number(backlog_figure(each, each->retrying)));
+        set(row, "progress", json_string(backlog_progress(each)));
+        set(row, "obstacle", json_pack("s?", each->obstacle));
+    }
+}
+
 static json_t *topic_row(const struct writing *writing, const struct view_topic *topic)
 {
     bool has_configs = filtered_view_has_topic(writing->filtered, topic, VIEW_MAY_DESCRIBE_CONFIGS);
@@ -267,6 +294,9 @@ static json_t *topic_row(const struct writing *writing, const struct view_topic 
     if (topic->mirror.source != NULL) {
         set(row, "mirror", mirror_row(writing->view, &topic->mirror, has_configs));
     }
+    if (topic->delay.target != NULL) {
+        set(row, "delay", delay_row(&topic->delay, has_configs));
+    }
     set(row, "retention_ms", has_configs ? json_integer(topic->retention_ms) : json_null());
     set(row, "retention_bytes", has_configs ? json_integer(topic->retention_bytes) : json_null());
     set(row, "cleanup_policy", has_configs ? json_string(topic->cleanup_policy) : json_null());
@@ -277,6 +307,7 @@ static json_t *topic_row(const struct writing *writing, const struct view_topic 
             set_unread(append(groups, named(each->group->name)), &each->lag);
         }
     }
+    append_backlogs(writing, set(row, "queues", json_array()), topic);
     return row;
 }
 
@@ -423,6 +454,10 @@ static void write_groups(const struct writing *writing)
         if (filtered_view_has_group(writing->filtered, &writing->view->groups[i])) {
             append(rows, group_row(writing, &writing->view->groups[i]));
         }
+    }
+    json_t *queues = set(writing->document, "queues", json_array());
+    for (size_t i = 0; i < writing->view->topic_count; i++) {
+        append_backlogs(writing, queues, &writing->view->topics[i]);
     }
 }
 

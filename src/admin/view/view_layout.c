@@ -129,6 +129,7 @@ static void lay_topic(const struct broker_shard *shard, struct cluster_view *vie
                       const struct cluster_topic *known, uint32_t spreadable)
 {
     const struct topic_config *config = &known->config;
+    const char *target = override_text(view, config, "delay.target");
     struct view_topic *topic = &view->topics[view->topic_count++];
     *topic = (struct view_topic){
         .name = keep(view, known->name),
@@ -142,6 +143,7 @@ static void lay_topic(const struct broker_shard *shard, struct cluster_view *vie
         .cleanup_policy = keep(view, effective_config_text(shard, config, "cleanup.policy")),
         .mirror = {.source = override_text(view, config, "mirror.source"),
                    .error = override_text(view, config, "mirror.error")},
+        .delay.target = target != NULL && target[0] != 0 ? target : NULL,
         .partitions = view_allocate(view, known->partition_count, sizeof *topic->partitions),
         .partition_count = known->partition_count,
     };

@@ -13,13 +13,14 @@
 #include <string.h>
 
 /* The things of which a metric has one sample each. */
-enum subject { OF_SUMMARY, OF_BROKERS, OF_TOPICS, OF_READINGS };
+enum subject { OF_SUMMARY, OF_BROKERS, OF_TOPICS, OF_READINGS, OF_DROPS };
 
 static const char *const documented_labels[] = {
     [OF_SUMMARY] = "",
     [OF_BROKERS] = "`broker=\"...\"`",
     [OF_TOPICS] = "`topic=\"...\"`",
     [OF_READINGS] = "`group=\"...\",topic=\"...\"`",
+    [OF_DROPS] = "`group=\"...\",topic=\"...\",reason=\"...\"`",
 };
 
 enum metric {
@@ -52,6 +53,22 @@ enum metric {
     UNCOMMITTED,
     UNCOMMITTED_RECORDS,
     MEMBERS,
+    QUEUE_WAITING,
+    QUEUE_HELD,
+    QUEUE_RETRYING,
+    QUEUE_ARCHIVING,
+    QUEUE_AGE,
+    QUEUE_WORKERS,
+    QUEUE_STALLED,
+    QUEUE_ACCEPTED,
+    QUEUE_DEAD_LETTERS,
+    QUEUE_DROPPED,
+    DELAY_WAITING,
+    DELAY_NEXT_DUE,
+    DELAY_LATE,
+    DELAY_STALLED,
+    OMITTED_QUEUES,
+    OMITTED_DELAYS,
     OMITTED_TOPICS,
     OMITTED_LAGS,
     METRICS,
@@ -131,6 +148,43 @@ static const struct view_metric {
          "Records in assigned partitions in which the group has never committed."},
     [MEMBERS] = {OF_READINGS, "flotilla_consumer_group_members", "gauge",
                  "Members of the whole group."},
+    [QUEUE_WAITING] = {OF_READINGS, "flotilla_queue_waiting_records", "gauge",
+                       "Unfinished jobs that no worker holds. The share group's coordinator tells "
+                       "the metrics of a queue, and no sum of which a part is unknown."},
+    [QUEUE_HELD] = {OF_READINGS, "flotilla_queue_held_records", "gauge", "Jobs that workers hold."},
+    [QUEUE_RETRYING] = {OF_READINGS, "flotilla_queue_retrying_records", "gauge",
+                        "Waiting jobs that have had an attempt, and will get another."},
+    [QUEUE_ARCHIVING] = {OF_READINGS, "flotilla_queue_archiving_records", "gauge",
+                         "Waiting jobs that are given up, and wait for the dead-letter topic."},
+    [QUEUE_AGE] = {OF_READINGS, "flotilla_queue_oldest_record_age_seconds", "gauge",
+                   "Age of the oldest unfinished job, by its timestamp."},
+    [QUEUE_WORKERS] = {OF_READINGS, "flotilla_queue_workers", "gauge",
+                       "Members of the whole share group."},
+    [QUEUE_STALLED] =
+        {OF_READINGS, "flotilla_queue_stalled", "gauge",
+         "1 when a leader cannot go on with some jobs; flotilla cluster health says why."},
+    [QUEUE_ACCEPTED] = {OF_READINGS, "flotilla_queue_accepted_records_total", "counter",
+                        "Jobs that workers have accepted since the queue began or was reset."},
+    [QUEUE_DEAD_LETTERS] = {OF_READINGS, "flotilla_queue_dead_letters_total", "counter",
+                            "Jobs that have reached the dead-letter topic since then."},
+    [QUEUE_DROPPED] = {OF_DROPS, "flotilla_queue_dropped_records_total", "counter",
+                       "Jobs that were dropped since then: given_up without a dead-letter topic, "
+                       "deleted by retention or DeleteRecords, or compacted."},
+    [DELAY_WAITING] = {OF_TOPICS, "flotilla_delay_topic_waiting_records", "gauge",
+                       "Records of a delay topic that its target lacks. The leader of partition 0 "
+                       "tells the metrics of the whole topic."},
+    [DELAY_NEXT_DUE] = {OF_TOPICS, "flotilla_delay_topic_next_due_timestamp_seconds", "gauge",
+                        "Earliest due time of these records, since 1970; absent when none waits."},
+    [DELAY_LATE] = {OF_TOPICS, "flotilla_delay_topic_late_seconds", "gauge",
+                    "Time since that record fell due; 0 when none is due."},
+    [DELAY_STALLED] =
+        {OF_TOPICS, "flotilla_delay_topic_stalled", "gauge",
+         "1 when a leader cannot forward due records; flotilla cluster health says why."},
+    [OMITTED_QUEUES] = {OF_SUMMARY, "flotilla_metrics_omitted_queues", "gauge",
+                        "Pairs of queue and topic without metrics: beyond the 5,000 longest at "
+                        "this broker, or with a name of more than 512 bytes."},
+    [OMITTED_DELAYS] = {OF_SUMMARY, "flotilla_metrics_omitted_delay_topics", "gauge",
+                        "Delay topics without metrics, beyond the 1,000 fullest at this broker."},
     [OMITTED_TOPICS] = {OF_SUMMARY, "flotilla_metrics_omitted_topics", "gauge",
                         "Topics without metrics, beyond the 1,000 largest on this broker."},
     [OMITTED_LAGS] = {OF_SUMMARY, "flotilla_metrics_omitted_lags", "gauge",
@@ -144,6 +198,7 @@ struct sample {
     uint32_t broker_id;
     const char *group;
     const char *topic;
+    const char *reason;
     int64_t values[METRICS];
 };
 
@@ -267,6 +322,97 @@ static void gather_readings(struct samples *samples, const struct filtered_view 
     memory_free(ranks);
 }
 
+static int64_t stalled_value(const char *obstacle, bool is_partial)
+{
+    return obstacle == NULL && is_partial ? UNKNOWN : obstacle != NULL;
+}
+
+static void add_backlog(struct samples *samples, const struct view_backlog *backlog)
+{
+    static const char *const reasons[SHARE_OUTCOMES] = {[SHARE_DROPPED_ATTEMPTS] = "given_up",
+                                                        [SHARE_DROPPED_RETENTION] = "deleted",
+                                                        [SHARE_DROPPED_COMPACTION] = "compacted"};
+    struct sample *sample = add_sample(samples, OF_READINGS);
+    sample->group = backlog->queue->name;
+    sample->topic = backlog->topic->name;
+    sample->values[QUEUE_WORKERS] = backlog->queue->reported->workers;
+    sample->values[QUEUE_STALLED] = stalled_value(backlog->obstacle, backlog->is_partial);
+    if (backlog->is_partial) {
+        return;
+    }
+    sample->values[QUEUE_WAITING] = backlog->lag - backlog->held;
+    sample->values[QUEUE_HELD] = backlog->held;
+    sample->values[QUEUE_RETRYING] = backlog->retrying;
+    sample->values[QUEUE_ARCHIVING] = backlog->archiving;
+    sample->values[QUEUE_AGE] = backlog_age_ms(backlog);
+    sample->values[QUEUE_ACCEPTED] = backlog->outcomes.of[SHARE_ACCEPTED];
+    sample->values[QUEUE_DEAD_LETTERS] = backlog->outcomes.of[SHARE_DEAD_LETTER];
+    for (int i = 0; i < SHARE_OUTCOMES; i++) {
+        if (reasons[i] != NULL) {
+            sample = add_sample(samples, OF_DROPS);
+            sample->group = backlog->queue->name;
+            sample->topic = backlog->topic->name;
+            sample->reason = reasons[i];
+            sample->values[QUEUE_DROPPED] = backlog->outcomes.of[i];
+        }
+    }
+}
+
+static void gather_backlogs(struct samples *samples, const struct filtered_view *filtered)
+{
+    struct ranked *ranks = NULL;
+    size_t capacity = 0;
+    size_t count = 0;
+    size_t seen = 0;
+    for (size_t i = 0; i < filtered->view->topic_count; i++) {
+        const struct view_topic *topic = &filtered->view->topics[i];
+        for (const struct view_backlog *each = topic->backlogs; each != NULL; each = each->next) {
+            bool is_seen = filtered_view_has_backlog(filtered, each);
+            seen += is_seen;
+            if (is_seen && each->queue->reported->name.length <= METRICS_GROUP_NAME_BYTES_MAX) {
+                array_reserve(ranks, capacity, count + 1);
+                ranks[count++] = (struct ranked){each, each->lag};
+            }
+        }
+    }
+    size_t kept = ranked_keep(ranks, count, METRICS_READINGS_MAX);
+    samples->all[0].values[OMITTED_QUEUES] = (int64_t)(seen - kept);
+    for (size_t i = 0; i < kept; i++) {
+        add_backlog(samples, ranks[i].item);
+    }
+    memory_free(ranks);
+}
+
+static void gather_delays(struct samples *samples, const struct filtered_view *filtered)
+{
+    const struct cluster_view *view = filtered->view;
+    struct ranked *ranks = memory_allocate(view->topic_count * sizeof *ranks);
+    size_t count = 0;
+    for (size_t i = 0; i < view->topic_count; i++) {
+        const struct view_topic *topic = &view->topics[i];
+        if (view_speaks_for_delay(view, topic) &&
+            filtered_view_has_topic(filtered, topic, VIEW_MAY_DESCRIBE)) {
+            ranks[count++] = (struct ranked){topic, topic->delay.waiting};
+        }
+    }
+    size_t kept = ranked_keep(ranks, count, METRICS_TOPICS_MAX);
+    samples->all[0].values[OMITTED_DELAYS] = (int64_t)(count - kept);
+    for (size_t i = 0; i < kept; i++) {
+        const struct view_topic *topic = ranks[i].item;
+        const struct view_delay *delay = &topic->delay;
+        struct sample *sample = add_sample(samples, OF_TOPICS);
+        sample->topic = topic->name;
+        sample->values[DELAY_WAITING] = delay->waiting;
+        sample->values[DELAY_NEXT_DUE] = delay->next_due_ms;
+        sample->values[DELAY_STALLED] = stalled_value(delay->obstacle, delay->waiting < 0);
+        if (delay->waiting >= 0) {
+            bool is_due = delay->next_due_ms >= 0 && delay->next_due_ms < view->time_ms;
+            sample->values[DELAY_LATE] = is_due ? view->time_ms - delay->next_due_ms : 0;
+        }
+    }
+    memory_free(ranks);
+}
+
 /* ---- Printing ---- */
 
 static void print_label(FILE *out, const char *text)
@@ -291,12 +437,17 @@ static void print_sample(FILE *out, enum metric metric, const struct sample *sam
         fprintf(out, "{broker=\"%" PRIu32 "\"}", sample->broker_id);
     } else if (sample->subject == OF_TOPICS) {
         fprintf(out, "{topic=\"%s\"}", sample->topic);
-    } else if (sample->subject == OF_READINGS) {
+    } else if (sample->subject != OF_SUMMARY) {
         fputs("{group=\"", out);
         print_label(out, sample->group);
-        fprintf(out, "\",topic=\"%s\"}", sample->topic);
+        fprintf(out, "\",topic=\"%s\"", sample->topic);
+        if (sample->subject == OF_DROPS) {
+            fprintf(out, ",reason=\"%s\"", sample->reason);
+        }
+        fputc('}', out);
     }
-    if (metric == LAG_SECONDS || metric == MIRROR_SILENT_SECONDS) {
+    if (metric == LAG_SECONDS || metric == MIRROR_SILENT_SECONDS || metric == QUEUE_AGE ||
+        metric == DELAY_NEXT_DUE || metric == DELAY_LATE) {
         fprintf(out, " %" PRId64 ".%03" PRId64 "\n", value / 1000, value % 1000);
     } else {
         fprintf(out, " %" PRId64 "\n", value);
@@ -311,6 +462,8 @@ void view_metrics_print(FILE *out, const struct filtered_view *filtered)
         gather_cluster(&samples, filtered->view);
         gather_topics(&samples, filtered);
         gather_readings(&samples, filtered);
+        gather_backlogs(&samples, filtered);
+        gather_delays(&samples, filtered);
     }
     for (enum metric metric = 0; metric < METRICS; metric++) {
         const struct view_metric *row = &rows[metric];

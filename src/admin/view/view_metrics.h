@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * view_metrics.h -- the metrics of cluster, disk, topics and consumer groups, from a cluster view
+ * view_metrics.h -- the metrics of cluster, disk, topics, groups and queues, from a cluster view
  * with one broker's report.
  *
  * Does no I/O of its own.  Locality: the owner of the view.

@@ -119,6 +119,28 @@ void share_coordinator_store(struct broker_shard *shard, const struct share_mess
     }
 }
 
+void share_coordinators_walk(struct broker_shard *shard,
+                             void (*visit)(struct wire_string group_id, uint64_t raft_group_id,
+                                           void *context),
+                             void *context)
+{
+    size_t position = 0;
+    bool is_loading = false;
+    struct coordinator *runtime;
+    while ((runtime = coordinator_next(shard, INTERNAL_TOPIC_SHARES, &position, &is_loading)) !=
+           NULL) {
+        struct share_coordinator *coordinator = coordinator_enter(runtime);
+        list_for_each(&coordinator->table.entries, node)
+        {
+            const struct share_entry *entry = container_of(node, struct share_entry, node);
+            share_key key;
+            if (entry->committed.value != NULL && share_key_decode(&key, entry->key)) {
+                visit(key.group_id, entry->committed.raft_group_id, context);
+            }
+        }
+    }
+}
+
 /* ---- The sweep ---- */
 
 static void wake_leader(struct broker_shard *shard, const struct share_entry *entry)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * broker_report.c -- copies the numbers of a shard's replicas and consumer groups.
+ * broker_report.c -- copies the numbers of a shard's replicas and groups.
  *
  * A long report pauses between two coordinators, so that the shard serves its clients meanwhile.
  *
@@ -19,6 +19,7 @@
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
 #include "consumer/progress.h"
+#include "consumer/share/share.h"
 #include "log/log.h"
 
 #include <string.h>
@@ -35,6 +36,7 @@ typedef struct survey_broker_response_position position_row;
 struct report {
     struct broker_shard *shard;
     struct broker_report_part *part;
+    struct survey_broker_request wanted;
     uint64_t *coordinators; /* Raft groups that are left to visit */
     size_t coordinator_count, coordinator_capacity;
     struct survey_broker_response_group *groups;
@@ -136,6 +138,23 @@ static bool visit_committed(void *context, const struct consumer_position *posit
     return take_step(context);
 }
 
+/* Gives a share group a position in each partition in which it may have state. */
+static bool walk_queue(struct report *report, const struct consumer_table *table,
+                       struct wire_string id)
+{
+    struct modern_assignment listed;
+    report->group.state_group_id =
+        (int64_t)internal_topic_raft_group(report->shard->metadata, INTERNAL_TOPIC_SHARES, id);
+    bool fits =
+        share_list_partitions(table, id, &report->part->part.arena, &listed) == WIRE_ERROR_NONE;
+    for (int32_t i = 0; fits && i < listed.topic_count; i++) {
+        for (int32_t j = 0; fits && j < listed.topics[i].partition_count; j++) {
+            fits = visit_assigned(report, listed.topics[i].topic, listed.topics[i].partitions[j]);
+        }
+    }
+    return fits;
+}
+
 /* Returns false when the group does not fit. */
 static bool copy_group(struct report *report, const struct consumer_table *table,
                        const struct consumer_group_view *view)
@@ -147,12 +166,15 @@ static bool copy_group(struct report *report, const struct consumer_table *table
     *group = (struct survey_broker_response_group){
         .state = wire_string_from(view->state),
         .has_had_members = view->protocol_type.length > 0,
+        .is_queue = view->type == CONSUMER_TYPE_SHARE,
+        .workers = view->member_count,
         .members = arena_allocate_array(arena, (size_t)view->member_count, sizeof *group->members),
     };
     report->steps_max = report->steps + GROUP_STEPS_MAX;
     map_init(&report->places);
     bool fits = group->members != NULL && keep_text(report, view->id, &group->name) &&
-                consumer_progress_walk(table, view->id, &visitor, report);
+                (group->is_queue ? walk_queue(report, table, view->id)
+                                 : consumer_progress_walk(table, view->id, &visitor, report));
     map_free(&report->places);
     size_t bytes = (size_t)group->positions_count * sizeof *group->positions;
     group->positions = fits ? arena_allocate(arena, bytes) : NULL;
@@ -175,8 +197,8 @@ static void copy_groups(struct report *report, uint64_t raft_group_id)
     struct consumer_group_view view;
     size_t position = 0;
     while (consumer_table_leads(table) && consumer_group_next(table, &position, &view)) {
-        if (view.type == CONSUMER_TYPE_SHARE) {
-            continue; /* has no committed offsets */
+        if (view.type == CONSUMER_TYPE_SHARE && !report->wanted.with_backlogs) {
+            continue;
         }
         if (++report->steps <= SHARD_STEPS_MAX && copy_group(report, table, &view)) {
             array_reserve(report->groups, report->group_capacity, report->group_count + 1);
@@ -200,6 +222,9 @@ static void report_continue(struct broker_shard *shard, const void *data)
         copy_groups(report, report->coordinators[--report->coordinator_count]);
     }
     struct survey_broker_response_shard *response = &report->part->response;
+    if (report->wanted.with_backlogs) {
+        backlog_report_fill(report->part);
+    }
     report->part->part.arena.limit_bytes = SIZE_MAX; /* the groups may have used it up */
     response->groups = allocate_rows(report, report->group_count * sizeof *response->groups);
     for (size_t i = 0; i < report->group_count; i++) {
@@ -262,13 +287,14 @@ static void copy_replica(struct report *report, struct partition *partition,
     }
 }
 
-static void begin_report(struct scatter_part *part, bool has_groups)
+static void begin_report(struct scatter_part *part)
 {
     struct broker_shard *shard = part->call.shard;
     /* Outside the request's budget: a broker that is short of memory must still report. */
     arena_init(&part->arena, GROUPS_BYTES_MAX / shard_count(shard->shard));
     struct report *report = memory_allocate_zeroed(sizeof *report);
     report->shard = shard;
+    report->wanted = container_of(part->scatter, struct broker_report_work, scatter)->wanted;
     report->part = container_of(part, struct broker_report_part, part);
     struct survey_broker_response_shard *response = &report->part->response;
     *response = (struct survey_broker_response_shard){
@@ -283,32 +309,18 @@ static void begin_report(struct scatter_part *part, bool has_groups)
     };
     size_t position = 0;
     struct partition *partition = NULL;
-    while ((partition = map_next(&shard->partitions, &position)) != NULL) {
+    while (!report->wanted.omits_replicas &&
+           (partition = map_next(&shard->partitions, &position)) != NULL) {
         struct partition_view replica;
         if (partition_view(partition, &replica)) {
             copy_replica(report, partition, &replica);
         }
     }
-    report->coordinator_count = has_groups ? report->coordinator_count : 0;
+    report->coordinator_count = report->wanted.omits_groups ? 0 : report->coordinator_count;
     report_continue(shard, &report);
 }
 
-static void report_all(struct scatter_part *part)
-{
-    begin_report(part, true);
-}
-
-static void report_replicas(struct scatter_part *part)
-{
-    begin_report(part, false);
-}
-
-const struct scatter_type replica_report_scatter_type = {
-    .perform_part = report_replicas,
-    .part_bytes = sizeof(struct broker_report_part),
-};
-
 const struct scatter_type broker_report_scatter_type = {
-    .perform_part = report_all,
+    .perform_part = begin_report,
     .part_bytes = sizeof(struct broker_report_part),
 };

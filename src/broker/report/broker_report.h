@@ -13,16 +13,22 @@
 #include "wire/measure_lag.h"
 #include "wire/survey_broker.h"
 
+struct broker_report_work {
+    struct scatter scatter;
+    struct survey_broker_request wanted;
+};
+
 struct broker_report_part {
     struct scatter_part part; /* first */
     struct survey_broker_response_shard response;
 };
-/* Lists all replicas of each shard, and as many of its consumer groups as the part's arena holds.
- */
+/* Lists all replicas of each shard, and as many of its groups as the part's arena holds.  The
+ * scatter lies in a struct broker_report_work. */
 extern const struct scatter_type broker_report_scatter_type;
 
-/* Lists only the replicas. */
-extern const struct scatter_type replica_report_scatter_type;
+/* Lists the shard's partitions of delay topics, and as many of its share-partitions as the part's
+ * arena holds.  Lifts the arena's limit. */
+void backlog_report_fill(struct broker_report_part *part);
 
 struct lag_item {
     struct scatter_item head;

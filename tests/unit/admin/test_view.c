@@ -5,6 +5,7 @@
  */
 #include "admin/view/view_json.h"
 #include "admin/view/view_metrics.h"
+#include "delay/obstacle.h"
 #include "wire/measure_lag.h"
 
 #include <setjmp.h>
@@ -29,6 +30,10 @@ static struct world {
     struct survey_broker_response_position positions[2];
     struct survey_broker_response_member member;
     struct survey_broker_response_group group;
+    struct survey_broker_response_share shares[2];
+    struct survey_broker_response_delay delays[2];
+    int64_t accepted[2];
+    const char *delay_target;
     int16_t report_versions[2];
     int reads_left;
     struct cluster_view *view;
@@ -93,6 +98,7 @@ static struct cluster_view *lay_out(void)
     struct view_partition *partitions = view_allocate(view, 2, sizeof *partitions);
     *view->topics = (struct view_topic){.name = "orders",
                                         .cleanup_policy = "delete",
+                                        .delay.target = world.delay_target,
                                         .partitions = partitions,
                                         .partition_count = 2};
     for (uint32_t i = 0; i < 2; i++) {
@@ -161,6 +167,7 @@ static void look_after(int64_t ms)
         }
     }
     view_sum_lag(view);
+    view_sum_backlogs(view, world.view);
     view_free(world.view);
     world.view = view;
     history_add(world.history, view);
@@ -347,7 +354,8 @@ static void no_page_names_what_the_http_client_may_not_describe(void **state)
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
         world.permissions = (uint8_t[]){0, VIEW_MAY_DESCRIBE};
         assert_null(strstr(page(paths[i], NULL), "orders"));
-        assert_null(strstr(page("/v1/groups", "billing"), "orders"));
+        assert_true(world.group.is_queue ||
+                    strstr(page("/v1/groups", "billing"), "orders") == NULL);
         assert_null(page("/v1/topics", "orders"));
         world.permissions = (uint8_t[]){VIEW_MAY_DESCRIBE, 0};
         assert_null(strstr(page(paths[i], NULL), "billing"));
@@ -423,6 +431,93 @@ static void metrics_keep_the_largest_lags(void **state)
     expect("/metrics", "\nflotilla_metrics_omitted_lags 3");
 }
 
+/* Makes a queue of "billing", and a delay topic of "orders". */
+static void add_backlogs(void)
+{
+    world.group.is_queue = true;
+    world.delay_target = "reminders";
+    for (int i = 0; i < 2; i++) {
+        world.report_versions[i] = SURVEY_BROKER_VERSION_MAX;
+        world.accepted[i] = 50;
+        world.shares[i] = (struct survey_broker_response_share){.group_id = world.group.name,
+                                                                .raft_group_id = FIRST_GROUP_ID + i,
+                                                                .lag = 10,
+                                                                .acquired = 3,
+                                                                .oldest_ms = START_MS - 1000 * i,
+                                                                .outcomes = &world.accepted[i],
+                                                                .outcomes_count = 1};
+        world.delays[i] = (struct survey_broker_response_delay){
+            .raft_group_id = FIRST_GROUP_ID + i, .waiting = 4, .next_due_ms = START_MS - 2000 * i};
+        world.shards[i].shares = &world.shares[i];
+        world.shards[i].delays = &world.delays[i];
+        world.shards[i].shares_count = world.shards[i].delays_count = 1;
+    }
+}
+
+static void expect_unknown_backlogs(void)
+{
+    look_after(1000);
+    assert_null(strstr(page("/metrics", NULL), "waiting_records{"));
+    assert_null(strstr(world.text, "accepted_records_total{"));
+    assert_null(strstr(world.text, "stalled{"));
+    expect("/v1/topics", "'waiting':null,'next_due_ms':null");
+    expect("/v1/groups",
+           "'groups':[],'queues':[{'name':'billing','topic':'orders','members':0,'lag':null");
+}
+
+static void a_backlog_is_whole_or_unknown(void **state)
+{
+    (void)state;
+    add_backlogs();
+    look_after(0);
+    expect("/metrics", "queue_waiting_records{group='billing',topic='orders'} 14\n");
+    expect("/metrics", "record_age_seconds{group='billing',topic='orders'} 1.000\n");
+    expect("/metrics", "delay_topic_waiting_records{topic='orders'} 8\n");
+    expect("/metrics", "late_seconds{topic='orders'} 2.000\n");
+    expect("/v1/health", "'status':'ok'");
+    world.leaders[1] = 1; /* the former leader still reports */
+    expect_unknown_backlogs();
+    world.leaders[1] = 2;
+    world.report_versions[1] = 7;
+    expect_unknown_backlogs();
+    add_backlogs();
+    world.shards[1].shares_count = 0; /* the leader loads */
+    world.delays[1].waiting = -1;
+    expect_unknown_backlogs();
+}
+
+static void counters_of_queues_fall_only_at_a_reset(void **state)
+{
+    (void)state;
+    add_backlogs();
+    look_after(0);
+    world.answers[1] = REPORT_SILENT;
+    expect_unknown_backlogs();
+    world.answers[1] = REPORT_GIVEN;
+    world.accepted[1] = 45;
+    world.shares[1].leader_epoch++;
+    look_after(1000);
+    expect("/metrics", "accepted_records_total{group='billing',topic='orders'} 100\n");
+    world.accepted[1] = 0;
+    look_after(1000);
+    expect("/metrics", "accepted_records_total{group='billing',topic='orders'} 50\n");
+}
+
+static void stalled_backlogs_are_named_only_with_the_rights(void **state)
+{
+    add_backlogs();
+    world.shares[0].obstacle = SHARE_OBSTACLE_LETTER_TOPIC_MISSING;
+    world.delays[0].obstacle = DELAY_OBSTACLE_TARGET_MISSING;
+    world.leaders[1] = 0;
+    look_after(0);
+    expect("/v1/health", "In queue billing of topic orders, dead letters wait");
+    expect("/metrics", "queue_stalled{group='billing',topic='orders'} 1\n");
+    world.permissions = (uint8_t[]){VIEW_MAY_DESCRIBE, 0};
+    expect("/v1/health", "Jobs are stalled in 1 queue.");
+    expect("/v1/topics", "'delay':{'target':null");
+    no_page_names_what_the_http_client_may_not_describe(state);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -443,6 +538,9 @@ int main(void)
         TEST(an_escaped_name_hides_no_other_group),
         TEST(history_keeps_ten_minutes),
         TEST(metrics_keep_the_largest_lags),
+        TEST(a_backlog_is_whole_or_unknown),
+        TEST(counters_of_queues_fall_only_at_a_reset),
+        TEST(stalled_backlogs_are_named_only_with_the_rights),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

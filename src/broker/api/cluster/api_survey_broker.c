@@ -78,11 +78,9 @@ static void gathered(struct scatter *scatter)
 
 void api_survey_broker(struct request *request, struct survey_broker_request *body)
 {
-    struct scatter *scatter = request_allocate(request, 1, sizeof *scatter);
-    if (scatter != NULL) {
-        scatter_send_to_all(scatter, request,
-                            body->omits_groups ? &replica_report_scatter_type
-                                               : &broker_report_scatter_type,
-                            gathered);
+    struct broker_report_work *work = request_allocate(request, 1, sizeof *work);
+    if (work != NULL) {
+        work->wanted = *body;
+        scatter_send_to_all(&work->scatter, request, &broker_report_scatter_type, gathered);
     }
 }
