@@ -1,5 +1,6 @@
 # Alert rules for Prometheus. docs/MONITORING.md says what to do about each alert.
 # A job stands for one cluster. `promtool test rules alerts_test.yaml` checks a change.
+# Some rules on queues and delay topics fall back on a broker's sum, for those that have no metrics of their own.
 groups:
   - name: flotilla
     rules:
@@ -175,11 +176,11 @@ groups:
           summary: "A transaction blocks consumers at {{ $labels.instance }} beyond its timeout."
 
       - alert: FlotillaDelayedRecordsStalled
-        expr: flotilla_delayed_partitions_stalled > 0
+        expr: max by (job, topic) (flotilla_delay_topic_stalled) == 1 or on (job) flotilla_delayed_partitions_stalled > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Delayed records at {{ $labels.instance }} are due, and their target does not take them."
+          summary: "{{ if $labels.topic }}Delay topic {{ $labels.topic }} cannot forward its due records.{{ else }}Delayed records at {{ $labels.instance }} are due, and their target does not take them.{{ end }}"
 
       - alert: FlotillaDelayedRecordsRefused
         expr: increase(flotilla_delayed_limit_refusals_total[10m]) > 0
@@ -214,11 +215,11 @@ groups:
           summary: "Records at {{ $labels.instance }} wait for their upload to tiered storage, and the disks fill."
 
       - alert: FlotillaQueueOld
-        expr: flotilla_share_oldest_record_age_seconds > 3600
+        expr: max by (job, group, topic) (flotilla_queue_oldest_record_age_seconds) > 3600 or on (job) flotilla_share_oldest_record_age_seconds > 3600
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A job of a share group at {{ $labels.instance }} is unfinished after an hour."
+          summary: "A job of {{ if $labels.group }}queue {{ $labels.group }} of topic {{ $labels.topic }}{{ else }}a share group at {{ $labels.instance }}{{ end }} is unfinished after an hour."
 
       - alert: FlotillaQueueRetries
         expr: rate(flotilla_share_redeliveries_total[10m]) > 0.25 * rate(flotilla_share_deliveries_total[10m])
@@ -235,10 +236,17 @@ groups:
           summary: "A dead-letter topic takes no records from {{ $labels.instance }}."
 
       - alert: FlotillaQueueLosesJobs
-        expr: increase(flotilla_share_dropped_records_total{reason="deleted"}[10m]) > 0
+        expr: max by (job, group, topic, reason) (increase(flotilla_queue_dropped_records_total[10m])) > 0 or on (job, reason) increase(flotilla_share_dropped_records_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "Records were deleted at {{ $labels.instance }} before a share group had finished them."
+          summary: "{{ if $labels.group }}Queue {{ $labels.group }} of topic {{ $labels.topic }}{{ else }}A share group at {{ $labels.instance }}{{ end }} has dropped jobs: {{ $labels.reason }}."
+
+      - alert: FlotillaQueueStalled
+        expr: max by (job, group, topic) (flotilla_queue_stalled) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queue {{ $labels.group }} of topic {{ $labels.topic }} cannot go on with some jobs."
 
       - alert: FlotillaGroupStalled
         expr: max by (job, group, topic) (flotilla_consumer_group_stalled) == 1

@@ -327,12 +327,17 @@ tests:
       - {series: 'flotilla_delayed_partitions_stalled{job="flotilla",instance="b"}', values: 0x90}
       - {series: 'flotilla_delayed_limit_refusals_total{job="flotilla",instance="a"}', values: 5x90}
       - {series: 'flotilla_delayed_limit_refusals_total{job="flotilla",instance="b"}', values: 0+1x90}
+      - {series: 'flotilla_delayed_partitions_stalled{job="named",instance="b"}', values: 1x90}
+      - {series: 'flotilla_delay_topic_stalled{job="named",instance="a",topic="later"}', values: 1x90}
+      - {series: 'flotilla_delay_topic_stalled{job="named",instance="a",topic="soon"}', values: 0x90}
     alert_rule_test:
       - alertname: FlotillaDelayedRecordsStalled
         eval_time: 2m
         exp_alerts:
           - exp_labels: {job: flotilla, severity: warning, instance: "a"}
             exp_annotations: {summary: "Delayed records at a are due, and their target does not take them."}
+          - exp_labels: {job: named, severity: warning, topic: later}
+            exp_annotations: {summary: "Delay topic later cannot forward its due records."}
       - alertname: FlotillaDelayedRecordsRefused
         eval_time: 5m
         exp_alerts:
@@ -385,12 +390,17 @@ tests:
     input_series:
       - {series: 'flotilla_share_oldest_record_age_seconds{job="flotilla",instance="a"}', values: 3601+60x90}
       - {series: 'flotilla_share_oldest_record_age_seconds{job="flotilla",instance="b"}', values: 0+60x90}
+      - {series: 'flotilla_share_oldest_record_age_seconds{job="named",instance="b"}', values: 3601+60x90}
+      - {series: 'flotilla_queue_oldest_record_age_seconds{job="named",instance="a",group="workers",topic="jobs"}', values: 3601+60x90}
+      - {series: 'flotilla_queue_oldest_record_age_seconds{job="named",instance="a",group="mailers",topic="jobs"}', values: 0x90}
     alert_rule_test:
       - alertname: FlotillaQueueOld
         eval_time: 6m
         exp_alerts:
           - exp_labels: {job: flotilla, severity: warning, instance: "a"}
             exp_annotations: {summary: "A job of a share group at a is unfinished after an hour."}
+          - exp_labels: {job: named, severity: warning, group: workers, topic: jobs}
+            exp_annotations: {summary: "A job of queue workers of topic jobs is unfinished after an hour."}
 
   - interval: 1m
     input_series:
@@ -422,12 +432,30 @@ tests:
     input_series:
       - {series: 'flotilla_share_dropped_records_total{job="flotilla",instance="a",reason="deleted"}', values: 0 0 7x90}
       - {series: 'flotilla_share_dropped_records_total{job="flotilla",instance="b",reason="given_up"}', values: 0 0 7x90}
+      - {series: 'flotilla_share_dropped_records_total{job="flotilla",instance="b",reason="compacted"}', values: 0 0 7x90}
+      - {series: 'flotilla_queue_dropped_records_total{job="flotilla",instance="a",group="workers",topic="jobs",reason="compacted"}', values: 0 0 7x90}
+      - {series: 'flotilla_queue_dropped_records_total{job="flotilla",instance="a",group="mailers",topic="jobs",reason="given_up"}', values: 5 stale 5x90}
     alert_rule_test:
       - alertname: FlotillaQueueLosesJobs
         eval_time: 3m
         exp_alerts:
           - exp_labels: {job: flotilla, severity: warning, instance: "a", reason: deleted}
-            exp_annotations: {summary: "Records were deleted at a before a share group had finished them."}
+            exp_annotations: {summary: "A share group at a has dropped jobs: deleted."}
+          - exp_labels: {job: flotilla, severity: warning, instance: "b", reason: given_up}
+            exp_annotations: {summary: "A share group at b has dropped jobs: given_up."}
+          - exp_labels: {job: flotilla, severity: warning, group: workers, topic: jobs, reason: compacted}
+            exp_annotations: {summary: "Queue workers of topic jobs has dropped jobs: compacted."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'flotilla_queue_stalled{job="flotilla",instance="a",group="workers",topic="jobs"}', values: 1x90}
+      - {series: 'flotilla_queue_stalled{job="flotilla",instance="a",group="mailers",topic="jobs"}', values: 0x90}
+    alert_rule_test:
+      - alertname: FlotillaQueueStalled
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, group: workers, topic: jobs}
+            exp_annotations: {summary: "Queue workers of topic jobs cannot go on with some jobs."}
 
   - interval: 1m
     input_series:

@@ -108,6 +108,9 @@ def prometheus(tmp_path_factory):
         append(cluster, "orders", 10)
         cluster.tool("consume", "orders", "--exit")
         commit(cluster, ODD_GROUP, "orders", 4)
+        cluster.tool("queue", "reset", f"queue{ODD_GROUP}", "-t", "orders", "--to", "beginning")
+        cluster.tool("queue", "reset", "workers", "-t", "orders", "--to", "beginning")
+        cluster.create_topic("later", config="delay.target=orders")
         brokers = Brokers.of(cluster)
         mirrored.create(brokers, "mirrored")
         mirrored.append(brokers, "mirrored", source_end_offset=3)
@@ -131,6 +134,11 @@ def test_every_query_parses_and_names_series_that_exist(prometheus):
     for query in [*selectors, *QUERIES]:
         wait_for(lambda query=query: prometheus.labels(query), f"data for {query}")
     assert {row["group"] for row in prometheus.labels("flotilla_consumer_group_lag_records == 6")} == {ODD_GROUP}
+
+
+def test_the_manuals_query_for_an_autoscaler_asks_for_a_first_worker(prometheus):
+    (query,) = re.findall(r"```promql\n(.*?)```", (ROOT / "docs" / "MONITORING.md").read_text(), re.DOTALL)
+    wait_for(lambda: prometheus.labels(f"{query} == 1"), "one worker")
 
 
 def test_promtool_finds_no_fault_in_the_metrics(prometheus):
