@@ -101,6 +101,17 @@ def test_topics_show_the_lag_of_their_groups_and_offer_no_change(browser, broker
     assert browser.texts(".notice") == []
 
 
+def test_topics_show_their_queues_and_delayed_messages(browser, cluster, broker):
+    cluster.create_topic("later", config="delay.target=news")
+    cluster.tool("produce", "later", "--after", "1d", stdin="a\nb\n")
+    browser.open(broker, "topics", "2 waiting")
+    browser.sees(f"queue{MARKUP}\n20")
+    browser.open(broker, "topics?name=later", "Waiting messages\n2")
+    browser.sees("Due messages go to news.")
+    browser.open(broker, "topics?name=orders", f"queue{MARKUP}")
+    cluster.tool("topic", "delete", "later")
+
+
 def test_a_group_shows_its_lag_over_time_and_catches_up(browser, cluster, broker):
     commit(cluster, "late", "orders", 100)
     browser.open(broker, "groups?name=late", "Unread messages\n20")

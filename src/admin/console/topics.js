@@ -2,7 +2,7 @@
 import {ask, withQuery} from "./api.js";
 import {isTiered, mirrorBadge, mirrorNote, size, totals} from "./archive.js";
 import {h} from "./dom.js";
-import {bytes, count, exact, span} from "./format.js";
+import {bytes, clock, count, exact, span} from "./format.js";
 import {followMessages, isHeldBack, messages} from "./messages.js";
 import * as parts from "./parts.js";
 import {followTransactions, openTransactions} from "./transactions.js";
@@ -63,11 +63,27 @@ function trouble({leaderless_partitions: leaderless, under_replicated_partitions
   return short > 0 && badge("warning", `${short} short of replicas`);
 }
 
-const readers = ({groups}) => [
-  parts.withUnread(groups).sort((a, b) => b.unread - a.unread).slice(0, GROUPS_SHOWN)
-    .map(group => h("div.reader", link("groups", group.name), h("span", lag(group)))),
-  groups.length > GROUPS_SHOWN && h("span.quiet", `and ${groups.length - GROUPS_SHOWN} more`),
-];
+function readers({groups, queues}) {
+  const all = [...parts.withUnread(groups), ...queues.map(queue => ({...queue, unread: queue.lag, page: "queues"}))];
+  return [
+    all.sort((a, b) => b.unread - a.unread).slice(0, GROUPS_SHOWN)
+      .map(group => h("div.reader", link(group.page ?? "groups", group.name), h("span", lag(group)))),
+    all.length > GROUPS_SHOWN && h("span.quiet", `and ${all.length - GROUPS_SHOWN} more`),
+  ];
+}
+
+const delayBadge = ({delay}) => delay && (delay.obstacle ? badge("warning", "delay stalled") : badge("accent", "delay"));
+
+const delayNote = ({delay}) => delay && h("p.card.remark",
+  "Due messages go to ", delay.target ? link("topics", delay.target) : "another topic", ".",
+  delay.obstacle && h("span.warning", " Stalled: ", delay.obstacle));
+
+// The offsets of a delay topic also count forwarded messages, and the broker's records of its progress.
+const withMessages = topic => ({...topic, messages: topic.delay ? topic.delay.waiting : topic.records});
+
+const messagesFigure = ({delay, ...topic}) => (delay
+  ? ["Waiting messages", count(delay.waiting), h("span.quiet", `next due: ${clock(delay.next_due_ms)}`)]
+  : ["Messages", count(topic.records), h("span.quiet", `kept: ${retention(topic)}`)]);
 
 const hold = ({held_by: holder, held_offset: offset}) =>
   holder !== undefined && h("div.quiet", `held by ${holder} from offset ${exact(offset)}`);
@@ -79,15 +95,16 @@ export const topicsPage = {
     heading("Topics", parts.search(state, "Filter topics"), session.may_change && createTopic()),
     totals(list.topics),
     h("div.card", table(state, "Topics", [
-      ["Topic", "name", (name, topic) => [link("topics", name), " ", trouble(topic), " ", mirrorBadge(topic, list.time_ms)]],
+      ["Topic", "name", (name, topic) => [link("topics", name), " ", trouble(topic), " ", mirrorBadge(topic, list.time_ms),
+        delayBadge(topic)]],
       ["Partitions", "partitions", (number, topic) =>
         [exact(number), h("span.quiet", ` × ${topic.replication_factor}`)], ".number.wide"],
-      ["Messages", "records", count, ".number.wide"],
+      ["Messages", "messages", (number, {delay}) => [count(number), delay && h("span.quiet", " waiting")], ".number.wide"],
       ["Size", "bytes", (_, topic) => size(topic), ".number"],
       ["Messages/s", "records_in_per_second", count, ".number"],
       ["Kept", null, (_, topic) => retention(topic), ".wide"],
       ["Lag of groups", null, (_, topic) => readers(topic), ".wide"],
-    ], list.topics.filter(({name}) => parts.matches(name, state.filter))
+    ], list.topics.filter(({name}) => parts.matches(name, state.filter)).map(withMessages)
       .sort((a, b) => a.internal - b.internal))),
   ],
 };
@@ -105,9 +122,10 @@ export const topicPage = {
       [deleteTopic(topic), !topic.mirror && [addPartitions(topic), sendMessage(topic)]]),
     parts.topicTabs(state),
     mirrorNote(topic),
+    delayNote(topic),
     parts.figures(
       ["Messages per second", count(topic.records_in_per_second), parts.line("Rate", history)],
-      ["Messages", count(topic.records), h("span.quiet", `kept: ${retention(topic)}`)],
+      messagesFigure(topic),
       [isTiered(topic) ? "On the brokers" : "Size", bytes(topic.bytes),
         h("span.quiet", `${bytes(topic.disk_bytes)} with replicas`)],
       ...isTiered(topic) ? [["In the archive", bytes(topic.remote_bytes)]] : []),
@@ -118,6 +136,11 @@ export const topicPage = {
       ["Group", "name", name => link("groups", name)],
       ["Lag", "unread", (_, group) => lag(group), ".number"],
     ], parts.withUnread(topic.groups))),
+    topic.queues.length > 0 && card("Queues", table(state, "Queues", [
+      ["Queue", "name", (name, {obstacle}) => [link("queues", name), obstacle && h("div.warning", obstacle)]],
+      ["Workers", "members", exact, ".number"],
+      ["Lag", "lag", (_, queue) => lag(queue), ".number"],
+    ], topic.queues)),
     card("Partitions", table(state, "Partitions", [
       ["Partition", "partition", String],
       ["Leader", "leader", id => id || badge("critical", "none")],

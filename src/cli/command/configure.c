@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "cli/client/configs.h"
 #include "cli/command/command_table.h"
+#include "cli/command/topic_backlog.h"
 #include "cli/tool/names.h"
 #include "cli/tool/output.h"
 #include "cli/tool/units.h"
@@ -92,6 +93,9 @@ static int configure(const struct tool_options *options, enum config_resource ty
     struct configuration configuration = {.type = type, .name = name, .subject = subject};
     int status = read_arguments(options, &configuration) ? alter(options->admin, &configuration)
                                                          : TOOL_USAGE;
+    if (status == TOOL_DONE && type == CONFIG_RESOURCE_TOPIC) {
+        topic_backlog_check_target(options, configuration.changes, configuration.count);
+    }
     names_free(&configuration.deletions);
     memory_free(configuration.changes);
     return status;

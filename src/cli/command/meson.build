@@ -47,6 +47,7 @@ cli_command_sources = files(
   'status.c',
   'top.c',
   'topic.c',
+  'topic_backlog.c',
   'topic_elect.c',
   'topic_reassign.c',
   'topic_resize.c',

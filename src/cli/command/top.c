@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * top.c -- `flotilla top`: the cluster, its busiest topics and its slowest consumer groups, live.
+ * top.c -- `flotilla top`: the cluster, its busiest topics and its slowest groups and queues, live.
  */
 #include "cli/client/admin_http.h"
 #include "cli/command/command_table.h"
@@ -117,6 +117,10 @@ static const struct table_column group_columns[] = {
     {"GROUP", .text = "name"}, {">MEMBERS", .count = "members"}, {">LAG", .count = "lag"},
     {">BEHIND", .cell = behind_cell}, {"PROGRESS", .cell = progress_cell},
     {">UNCOMMITTED", .count = "uncommitted_records"}, {0}};
+static const struct table_column queue_columns[] = {
+    {"QUEUE", .text = "name"}, {"TOPIC", .text = "topic"}, {">WORKERS", .count = "members"},
+    {">LAG", .count = "lag"}, {">HELD", .count = "in_flight"}, {">BEHIND", .cell = behind_cell},
+    {"PROGRESS", .cell = progress_cell}, {0}};
 /* clang-format on */
 
 static double weigh_broker(const json_t *row)
@@ -139,13 +143,14 @@ static double weigh_group(const json_t *row)
 
 static const struct section {
     const char *key;
-    const char *path;
+    const char *path; /* NULL: that of the section before */
     const struct table_column *columns;
     double (*weigh)(const json_t *row); /* the heaviest row comes first */
 } sections[] = {
     {"brokers", "/v1/brokers", broker_columns, weigh_broker},
     {"topics", "/v1/topics", topic_columns, weigh_topic},
     {"groups", "/v1/groups", group_columns, weigh_group},
+    {"queues", NULL, queue_columns, weigh_group},
 };
 #define SECTIONS (sizeof sections / sizeof sections[0])
 
@@ -199,7 +204,11 @@ static size_t screen_lines(const struct top *top)
 /* The tables take the free lines in turn. */
 static void print_tables(const struct top *top, const json_t *frame)
 {
-    size_t used = print_health(json_object_get(frame, "health")) + SECTIONS * TABLE_EXTRA_LINES + 1;
+    size_t used = print_health(json_object_get(frame, "health")) + 1;
+    for (size_t i = 0; i < SECTIONS; i++) {
+        used +=
+            json_array_size(json_object_get(frame, sections[i].key)) > 0 ? TABLE_EXTRA_LINES : 0;
+    }
     size_t lines = screen_lines(top);
     size_t shown[SECTIONS] = {0};
     for (size_t before = 0; before < used;) {
@@ -241,15 +250,19 @@ static void print_frame(const struct top *top, const json_t *frame, const char *
 static json_t *fetch_frame(const struct tool_options *options, struct admin_http_error *error)
 {
     json_t *frame = json_pack("{so}", "health", admin_http_get_any(options, "/v1/health", error));
+    json_t *document = NULL;
     for (size_t i = 0; frame != NULL && i < SECTIONS; i++) {
-        json_t *document = admin_http_get_any(options, sections[i].path, error);
+        if (sections[i].path != NULL) {
+            json_decref(document);
+            document = admin_http_get_any(options, sections[i].path, error);
+        }
         if (document == NULL) {
             json_decref(frame);
             return NULL;
         }
         json_object_set(frame, sections[i].key, json_object_get(document, sections[i].key));
-        json_decref(document);
     }
+    json_decref(document);
     return frame;
 }
 
@@ -329,7 +342,7 @@ const struct tool_command command_top = {
     .group = "top",
     .name = "",
     .usage = "",
-    .text = "Shows brokers, the busiest topics and the groups with most lag, live.",
+    .text = "Shows brokers, busy topics, and the groups and queues that lag, live.",
     .details = "The key q ends the view. In a pipe or with -o json, the command prints one frame.",
     .options =
         TOOL_OPTIONS({"--interval", 'i', "DURATION", "time between frames, 1s to 1m (default 2s)"},

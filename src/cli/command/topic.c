@@ -6,6 +6,7 @@
 #include "cli/client/topics.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
+#include "cli/command/topic_backlog.h"
 #include "cli/tool/names.h"
 #include "cli/tool/output.h"
 #include "cli/tool/units.h"
@@ -149,6 +150,9 @@ static int run_topic_create(const struct tool_options *options)
     if (status == TOOL_DONE) {
         status = create(options->admin, &names, &settings,
                         tool_has_flag(options, "--dry-run") ? "would create" : "created");
+    }
+    if (status == TOOL_DONE) {
+        topic_backlog_check_target(options, settings.configs, (size_t)settings.config_count);
     }
     names_free(&names);
     return status;

@@ -7,6 +7,7 @@
 #include "cli/client/configs.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
+#include "cli/command/topic_backlog.h"
 #include "cli/tool/output.h"
 #include "cli/tool/table.h"
 #include "cli/tool/units.h"
@@ -305,12 +306,20 @@ static int describe_topic(struct admin_client *admin, struct topic_view *view,
     if (is_tiered(configs) && view->local_starts == NULL) {
         view->local_starts = partitions_try_local_starts(admin, &view->partitions);
     }
+    json_t *backlog = view->wants_backlogs
+                          ? topic_backlog_get(admin, topic->name, configs, &view->backlogs)
+                          : json_object();
     if (admin->options->json) {
-        tool_print_json(json_pack("{so so sO}", "topic", tool_json_text(topic->name), "partitions",
-                                  described_partitions(view, topic, configs), "configs", configs));
+        json_t *document =
+            json_pack("{so so sO}", "topic", tool_json_text(topic->name), "partitions",
+                      described_partitions(view, topic, configs), "configs", configs);
+        json_object_update(document, backlog);
+        tool_print_json(document);
     } else {
         print_topic(admin->options, view, topic, configs);
+        topic_backlog_print(backlog);
     }
+    json_decref(backlog);
     json_decref(configs);
     return TOOL_DONE;
 }
@@ -334,6 +343,7 @@ static int describe(struct admin_client *admin)
     }
     view.ranges = partitions_try_ranges(admin, &view.partitions, NULL);
     if (options->json || options->prefers_tables) {
+        view.wants_backlogs = !wants_short && !wants_leaderless;
         view.sizes = partitions_try_sizes(admin, &view.partitions);
     }
     for (int32_t i = 0; status == TOOL_DONE && i < view.partitions.count; i++) {
@@ -342,6 +352,7 @@ static int describe(struct admin_client *admin)
             status = describe_topic(admin, &view, view.partitions.items[i]->topic);
         }
     }
+    json_decref(view.backlogs);
     if (view.partitions.count == 0) {
         fprintf(stderr, "no partition is %s\n",
                 wants_short ? "under-replicated" : "without a leader");
@@ -368,8 +379,8 @@ const struct tool_command command_topic_list = {
     .usage = "[NAME...]",
     .text = "Lists topics with their replicas, records and sizes.",
     .details = "SIZE is one copy, ON DISK all copies on running brokers.  RECORDS counts\n"
-               "offsets, so a compacted topic has fewer.  In a pipe, add -o table for these\n"
-               "columns.",
+               "offsets, so a compacted topic or a delay topic has fewer.  In a pipe, add\n"
+               "-o table for these columns.",
     .options = TOOL_OPTIONS(CHOICE_REGEX_OPTION,
                             {"--by-size", 'S', NULL, "sort by the size on disk, largest first"},
                             {"--quiet", 'q', NULL, "print only the names"}, TOOL_WATCH_OPTION),
@@ -383,6 +394,8 @@ const struct tool_command command_topic_describe = {
     .name = "describe",
     .usage = "NAME...",
     .text = "Shows partitions, leaders, replicas, offsets and configs.",
+    .details = "The admin port adds the lag of queues, and what waits in a delay topic.  In a\n"
+               "pipe, add -o table for these lines.",
     .options = TOOL_OPTIONS(
         CHOICE_REGEX_OPTION, CHOICE_PARTITION_OPTION,
         {"--all-configs", 'a', NULL, "also the configs that have their default"},

@@ -14,6 +14,8 @@ struct topic_view {
     const struct offset_range *ranges;
     const struct partition_size *sizes;
     const int64_t *local_starts;
+    bool wants_backlogs;
+    json_t *backlogs; /* for topic_backlog_get() */
 };
 
 /* Returns [{partition, leader, replicas, in_sync, start_offset, end_offset, bytes, disk_bytes}] for
