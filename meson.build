@@ -79,6 +79,7 @@ subdir('src/consumer')
 subdir('src/producer')
 subdir('src/txn')
 subdir('src/share')
+subdir('src/redrive')
 subdir('src/registry')
 subdir('src/delay')
 subdir('src/balance')
@@ -119,11 +120,12 @@ flotillad = executable('flotillad', flotillad_sources, protobuf_loader_sources, 
   include_directories: source_include,
   dependencies: [base_dependency, io_dependency, wire_dependency, cluster_dependency, broker_dependency,
                  admin_dependency, schema_dependency, dependency('yaml-0.1'), thread_dependency])
-client_dependency = [cluster_dependency, archive_dependency, delay_dependency, share_dependency, schema_dependency]
+client_dependency = [cluster_dependency, archive_dependency, delay_dependency, share_dependency, redrive_dependency,
+                     schema_dependency]
 if client_options.length() > 0
   client_dependency = declare_dependency(
     link_with: static_library('client', base_sources, wire_sources, wire_generated, cluster_sources, archive_sources,
-      delay_sources, share_sources, schema_sources, pattern_sources,
+      delay_sources, share_sources, redrive_sources, schema_sources, pattern_sources,
       override_options: client_options + ['cpp_std=c++17'],
       include_directories: source_include,
       dependencies: wire_compression_dependencies),

@@ -8,6 +8,7 @@
 #include "admin/api/changes.h"
 #include "admin/api/fault_events.h"
 #include "admin/api/faults.h"
+#include "admin/api/queue_letters.h"
 #include "admin/api/queue_page.h"
 #include "admin/api/record_page.h"
 #include "admin/api/topic_admin.h"
@@ -176,6 +177,7 @@ static const struct route routes[] = {
     {"/v1/history", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
     {"/v1/session", serve_session, PAGE_FOR_USERS, PAGE_ON_ADMIN_THREAD},
     {"/v1/records", record_page_serve, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
+    {"/v1/dead-letters", queue_letters_list, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
     {"/v1/transactions", transaction_page_serve, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
     {"/v1/configs", topic_admin_list_configs, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
     {"/v1/users", access_admin_list_users, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
@@ -184,6 +186,7 @@ static const struct route routes[] = {
     {"/v1/records", change_send_record, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
     {"/v1/topics", change_create_topic, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
     {"/v1/rewind", change_rewind_group, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
+    {"/v1/redrive", queue_letters_redrive, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
     {"/v1/topics/delete", topic_admin_delete, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
     {"/v1/partitions", topic_admin_add_partitions, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
     {"/v1/configs", topic_admin_alter_configs, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},

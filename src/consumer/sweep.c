@@ -10,6 +10,9 @@
  * after the commit if that was later (KIP-211).  A group with members keeps an offset of a topic
  * that no member reads for the retention time after the commit.
  *
+ * The place of a redrive lasts as long as its dead-letter topic, or old letters would go back
+ * again.
+ *
  * The sweep writes nothing under the key of a pending offset: its record would undo that commit.
  *
  * A sweep stops when it has no room for more batches (cleanup.c), and a later tick repeats it.
@@ -19,6 +22,7 @@
 #include "consumer/consumer_private.h"
 #include "consumer/modern/modern_private.h"
 #include "consumer/pending.h"
+#include "redrive/names.h"
 #include "wire/batch.h"
 
 #define BATCH_BYTES (1u << 20) /* a larger batch is closed */
@@ -88,6 +92,9 @@ static bool has_expired(struct sweep *sweep, const struct kept_offset *kept)
     bool is_in_use = group->state != CONSUMER_GROUP_EMPTY;
     if (is_in_use &&
         (group->state != CONSUMER_GROUP_STABLE || !consumer_group_tells_subscriptions(group))) {
+        return false;
+    }
+    if (redrive_is_place(consumer_text_view(&group->id), kept_offset_topic(kept))) {
         return false;
     }
     if (kept->expire_ms >= 0) {

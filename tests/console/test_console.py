@@ -336,6 +336,31 @@ def submit(browser, button, verb, **values):
     browser.sees_no("dialog[open]")
 
 
+def test_a_queue_shows_its_obstacle_configs_and_dead_letters_and_redrives(browser, make_cluster):
+    cluster = make_cluster(size=1, tls=False, console_open_changes="true", share_topic_partitions=1).start()
+    cluster.tool("topic", "create", "jobs", "dlq.jobs", "-p", 1, "-c", "errors.deadletterqueue.group.enable=true")
+    cluster.tool("queue", "configure", MARKUP, "share.auto.offset.reset=earliest", "errors.deadletterqueue.topic.name=dlq.typo")
+    cluster.tool("produce", "jobs", stdin=f"{MARKUP}\n{'x' * 500}\n")
+    cluster.tool("consume", "jobs", "--share", MARKUP, "-n", 2, "--acknowledge", "reject")
+    browser.open(cluster.brokers[1], ODD_GROUP.replace("groups", "queues"), "dead letters wait for their topic")
+    check_page(browser)
+    browser.click("Configs")
+    browser.find('[aria-label="Edit errors.deadletterqueue.topic.name"]').click()
+    browser.fill(value="dlq.jobs")
+    browser.click("Set config")
+    browser.sees_no("dialog[open]")
+    browser.click("Overview")
+    browser.sees("Dead letters\n2", ".figures")
+    browser.find(".tabs a:last-child").click()
+    browser.sees(MARKUP, "td code")
+    submit(browser, "Redrive", "Redrive", count=1)
+    browser.sees("Sent 1 letter back. More are left.")
+    submit(browser, "Redrive", "Redrive")
+    browser.sees("No dead letters.")
+    browser.click("Overview")
+    browser.sees("Unfinished messages\n2")
+
+
 def test_a_trial_broker_configures_extends_and_deletes_a_topic(browser, trial):
     browser.open(trial.brokers[1], "topics", "Create topic")
     submit(browser, "Create topic", "Create topic", name="draft", partitions=1)

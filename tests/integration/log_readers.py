@@ -173,6 +173,13 @@ def queue_redrive(log, _):
     expect(records_of(log.brokers, log.name, log.end, committed=False), renumbered(log.committed(), log.end))
 
 
+@reader("queue peek")
+def queue_peek(log, _):
+    log.cluster.tool("queue", "reset", log.name, "--topic", log.name, "--to", "beginning")
+    lines = log.cluster.tool("queue", "peek", log.name, "--count", log.end, "--output", "json").stdout.splitlines()
+    expect([(each["offset"], each["key"].encode(), each["value"].encode()) for each in map(json.loads, lines)], log.uncommitted())
+
+
 @reader("queue reset")
 def queue_reset(log, _):
     queue = queue_of(log)

@@ -203,7 +203,7 @@ def test_kept_connections_do_not_fill_the_port(shared_cluster):
 
 def test_an_open_port_changes_nothing_and_shows_no_records_to_other_sites(shared_cluster, spread):
     broker = shared_cluster.brokers[1]
-    for path in ("/v1/topics", "/v1/records", "/v1/rewind"):
+    for path in ("/v1/topics", "/v1/records", "/v1/rewind", "/v1/redrive"):
         assert ask(broker, path, b"", login=basic()).status == 403
     for headers in ({"Host": "192.0.2.1"}, {"Sec-Fetch-Site": "cross-site"}, {"X-Forwarded-For": "192.0.2.1"}):
         assert ask(broker, f"/v1/records?topic={spread}", headers=headers).status == 403
@@ -221,7 +221,7 @@ def test_an_open_port_answers_only_under_known_host_names(make_cluster):
 
     assert open_paths("rebound.test:9644") == {"/healthz", "/readyz"}
     assert open_paths("proxy.test:8080") == open_paths("localhost") == paths - {
-        f"/v1/{name}" for name in ("records", "transactions", "configs", "users", "acls", "quotas")}
+        f"/v1/{name}" for name in ("records", "dead-letters", "transactions", "configs", "users", "acls", "quotas")}
 
 
 def test_no_open_port_shows_the_records_of_a_broker_whose_clients_log_in(make_cluster):

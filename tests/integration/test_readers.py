@@ -17,7 +17,7 @@ OTHER_COMMANDS = {
     "": "produce top bench cert completion manual",
     "topic": "create list describe configure add-partitions delete reassign elect",
     "group": "list describe delete-offsets delete",
-    "queue": "list describe configure",
+    "queue": "list describe configure delete",
     "transaction": "list describe abort",
     "schema": "list get register check delete import",
     "mirror": "status",

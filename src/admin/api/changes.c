@@ -28,11 +28,10 @@ static bool fits_protocol(const char *text)
     return text != NULL && strlen(text) <= INT16_MAX;
 }
 
-/* Logs a change that the handlers take for everyday work.  group: may be NULL. */
-static void audit(const struct kafka_call *change, const char *message, const char *topic,
+void change_audit(const struct page_request *request, const char *message, const char *topic,
                   const char *group)
 {
-    const struct client *client = &change->request->client;
+    const struct client *client = &request->client;
     char quoted[3][QUOTED_SIZE];
     char address[IO_ADDRESS_TEXT_SIZE];
     trace_write_fields(
@@ -198,7 +197,7 @@ static struct page send_record(struct kafka_call *change)
     if (result->error_code != WIRE_ERROR_NONE) {
         return topic_client_error_page(result->error_code, result->error_message);
     }
-    audit(change, "The console has sent a message", topic, NULL);
+    change_audit(change->request, "The console has sent a message", topic, NULL);
     return page_of_json(MHD_HTTP_CREATED, json_pack("{sI sI}", "partition", partition, "offset",
                                                     (json_int_t)result->base_offset));
 }
@@ -307,7 +306,7 @@ static struct page rewind_group(struct kafka_call *change)
         json_decref(committed);
         return kafka_call_fail(error);
     }
-    audit(change, "The console has set the offsets of a group", topic, group);
+    change_audit(change->request, "The console has set the offsets of a group", topic, group);
     return page_of_json(MHD_HTTP_OK, json_pack("{so}", "offsets", committed));
 }
 

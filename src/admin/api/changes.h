@@ -13,4 +13,8 @@ struct page change_create_topic(const struct page_request *request);
 struct page change_send_record(const struct page_request *request);
 struct page change_rewind_group(const struct page_request *request);
 
+/* Logs a change that the handlers take for everyday work.  group: may be NULL. */
+void change_audit(const struct page_request *request, const char *message, const char *topic,
+                  const char *group);
+
 #endif

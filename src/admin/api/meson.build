@@ -6,6 +6,7 @@ admin_sources += files(
   'faults.c',
   'kafka_call.c',
   'page.c',
+  'queue_letters.c',
   'queue_page.c',
   'record_decoder.c',
   'record_page.c',

@@ -38,6 +38,11 @@ json_t *page_text(struct wire_string text)
     return value;
 }
 
+json_t *page_number(int64_t number)
+{
+    return number >= 0 ? json_integer(number) : json_null();
+}
+
 struct page page_of_json(unsigned int status, json_t *document)
 {
     char *text = json_dumps(document, JSON_COMPACT);

@@ -60,6 +60,8 @@ uint64_t page_age_ms(const struct page_request *request);
 
 /* Returns a client's text as a JSON string, as view_text() spells it, or null. */
 json_t *page_text(struct wire_string text);
+/* Returns null for a negative number, which is unknown. */
+json_t *page_number(int64_t number);
 
 /* Takes over the document. */
 struct page page_of_json(unsigned int status, json_t *document);

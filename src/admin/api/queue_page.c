@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "broker/coordinator/share_host.h"
 #include "broker/state/broker_process.h"
+#include "share/outcome.h"
 #include "wire/describe_share_group_offsets.h"
 #include "wire/list_groups.h"
 #include "wire/share_group_describe.h"
@@ -112,11 +113,6 @@ static void ask_brokers(struct survey *survey, const struct step *step)
     memory_free(calls);
 }
 
-static json_t *number_of(int64_t number)
-{
-    return number >= 0 ? json_integer(number) : json_null();
-}
-
 /* ---- ListGroups ---- */
 
 static bool write_list(struct coordinator_part *part, struct wire_writer *writer)
@@ -147,9 +143,11 @@ static bool read_list(struct survey *survey, struct coordinator_part *part,
             part->ids[part->count] =
                 (struct wire_string){memcpy(copy, id.data, (size_t)id.length), id.length};
             part->queues[part->count] =
-                json_pack("{sO so sn sn sn sn sn sn}", "name", name, "state",
-                          page_text(response.groups[i].group_state), "members", "lag", "in_flight",
-                          "retrying", "dead_letters_waiting", "oldest_seconds");
+                json_pack("{sO so sn sn sn sn sn sn sn sn sn sn sn sn sn sn}", "name", name,
+                          "state", page_text(response.groups[i].group_state), "members", "lag",
+                          "in_flight", "retrying", "dead_letters_waiting", "oldest_seconds",
+                          "waiting", "accepted", "dead_letters", "dropped", "dropped_by_attempts",
+                          "dropped_by_retention", "dropped_by_compaction", "obstacle");
             json_array_append_new(survey->queues, part->queues[part->count++]);
         }
         survey->omitted += is_wanted && copy == NULL;
@@ -239,7 +237,7 @@ static void add_figure(json_t *queue, json_t *partition, const char *name, int64
                        bool is_sum)
 {
     json_int_t before = json_integer_value(json_object_get(queue, name));
-    json_object_set_new(partition, name, number_of(number));
+    json_object_set_new(partition, name, page_number(number));
     if (number >= 0) {
         json_object_set_new(queue, name,
                             json_integer(is_sum ? before + number : MAX(before, number)));
@@ -252,13 +250,29 @@ static json_t *add_partition(json_t *queue, struct wire_string topic,
     int64_t oldest_ms = from->oldest_timestamp_ms;
     json_t *partition =
         json_pack("{so si so}", "topic", page_text(topic), "partition", from->partition_index,
-                  "start_offset", number_of(from->start_offset));
+                  "start_offset", page_number(from->start_offset));
     add_figure(queue, partition, "lag", from->lag, true);
     add_figure(queue, partition, "in_flight", from->acquired, true);
     add_figure(queue, partition, "retrying", from->retrying, true);
     add_figure(queue, partition, "dead_letters_waiting", from->archiving, true);
     add_figure(queue, partition, "oldest_seconds",
                oldest_ms >= 0 ? MAX(time(NULL) - oldest_ms / 1000, 0) : -1, false);
+    add_figure(queue, partition, "waiting", from->acquired >= 0 ? from->lag - from->acquired : -1,
+               true);
+    add_figure(queue, partition, "accepted", from->accepted, true);
+    add_figure(queue, partition, "dead_letters", from->dead_letters, true);
+    add_figure(queue, partition, "dropped",
+               from->dropped_by_attempts + from->dropped_by_retention + from->dropped_by_compaction,
+               true);
+    add_figure(queue, partition, "dropped_by_attempts", from->dropped_by_attempts, true);
+    add_figure(queue, partition, "dropped_by_retention", from->dropped_by_retention, true);
+    add_figure(queue, partition, "dropped_by_compaction", from->dropped_by_compaction, true);
+    json_object_set_new(partition, "obstacle", json_null());
+    if (from->obstacle != SHARE_OBSTACLE_NONE) {
+        json_t *text = json_string(share_obstacle_text(from->obstacle));
+        json_object_set(partition, "obstacle", text);
+        json_object_set_new(queue, "obstacle", text);
+    }
     return partition;
 }
 

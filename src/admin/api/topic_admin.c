@@ -25,6 +25,8 @@ static const char *source_name(int8_t source)
     switch (source) {
     case CONFIG_SOURCE_TOPIC:
         return "topic";
+    case CONFIG_SOURCE_GROUP:
+        return "queue";
     case CONFIG_SOURCE_DYNAMIC_DEFAULT:
         return "cluster";
     case CONFIG_SOURCE_DYNAMIC_BROKER:
@@ -37,16 +39,20 @@ static const char *source_name(int8_t source)
 
 static struct page list_configs(struct kafka_call *call)
 {
-    struct describe_configs_request_describe_configs_resource topic = {
+    struct describe_configs_request_describe_configs_resource resource = {
         .resource_type = CONFIG_RESOURCE_TOPIC,
         .resource_name = wire_string_from(page_parameter(call->request, "topic")),
         .configuration_keys_count = -1,
     };
-    if (topic.resource_name.length < 0) {
-        return kafka_call_refuse("The parameter topic must name a topic.");
+    if (resource.resource_name.length < 0) {
+        resource.resource_type = CONFIG_RESOURCE_GROUP;
+        resource.resource_name = wire_string_from(page_parameter(call->request, "queue"));
+    }
+    if (resource.resource_name.length < 0) {
+        return kafka_call_refuse("The parameter topic must name a topic, or queue a queue.");
     }
     const struct describe_configs_request request = {
-        .resources = &topic, .resources_count = 1, .include_documentation = true};
+        .resources = &resource, .resources_count = 1, .include_documentation = true};
     struct describe_configs_response response;
     if (!KAFKA_CALL(call, describe_configs, DESCRIBE_CONFIGS, &request, &response) ||
         response.results_count != 1) {
@@ -78,27 +84,31 @@ static struct page alter_configs(struct kafka_call *call)
 {
     const char *name = NULL;
     json_t *given = NULL;
-    if (!kafka_call_unpack(call, "{ss so}", "topic", &name, "configs", &given)) {
+    bool is_queue = json_object_get(call->body, "queue") != NULL;
+    if (!kafka_call_unpack(call, "{ss so}", is_queue ? "queue" : "topic", &name, "configs",
+                           &given)) {
         return kafka_call_refuse(call->problem.text);
     }
     struct incremental_alter_configs_request_alterable_config configs[CONFIGS_MAX];
-    struct incremental_alter_configs_request_alter_configs_resource topic = {
-        CONFIG_RESOURCE_TOPIC, wire_string_from(name), configs, 0};
+    struct incremental_alter_configs_request_alter_configs_resource resource = {
+        is_queue ? CONFIG_RESOURCE_GROUP : CONFIG_RESOURCE_TOPIC, wire_string_from(name), configs,
+        0};
     const char *key = NULL;
     json_t *value = NULL;
     json_object_foreach(given, key, value)
     {
-        if (topic.configs_count < CONFIGS_MAX && (json_is_string(value) || json_is_null(value))) {
-            configs[topic.configs_count++] =
+        if (resource.configs_count < CONFIGS_MAX &&
+            (json_is_string(value) || json_is_null(value))) {
+            configs[resource.configs_count++] =
                 (struct incremental_alter_configs_request_alterable_config){
                     wire_string_from(key), json_is_null(value) ? CONFIG_DELETE : CONFIG_SET,
                     wire_string_from(json_string_value(value))};
         }
     }
-    if (topic.configs_count == 0 || (size_t)topic.configs_count != json_object_size(given)) {
+    if (resource.configs_count == 0 || (size_t)resource.configs_count != json_object_size(given)) {
         return kafka_call_refuse("The configs must be an object of 1 to 64 strings or nulls.");
     }
-    const struct incremental_alter_configs_request request = {.resources = &topic,
+    const struct incremental_alter_configs_request request = {.resources = &resource,
                                                               .resources_count = 1};
     struct incremental_alter_configs_response response;
     if (!KAFKA_CALL(call, incremental_alter_configs, INCREMENTAL_ALTER_CONFIGS, &request,

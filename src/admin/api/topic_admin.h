@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * topic_admin.h -- the configs of a topic, more partitions, and its deletion (kafka_call.h).
+ * topic_admin.h -- configs of topics and queues, more partitions, and deletions (kafka_call.h).
  *
  * Locality: a worker of the admin port.
  */

@@ -9,7 +9,7 @@ import {fleetPage} from "./fleet.js";
 import {clock} from "./format.js";
 import {groupPage, groupsPage} from "./groups.js";
 import {badge, button, field, form, heading, openDialog} from "./parts.js";
-import {queuePage, queuesPage} from "./queues.js";
+import {lettersPage, queueConfigsPage, queuePage, queuesPage} from "./queues.js";
 import {subjectPage, subjectsPage, topicSubjectsPage} from "./schemas.js";
 import {topicPage, topicsPage} from "./topics.js";
 
@@ -17,7 +17,7 @@ const SECTIONS = [
   {id: "fleet", title: "Fleet", all: fleetPage, isForMonitors: true},
   {id: "topics", title: "Topics", all: topicsPage, one: topicPage, tabs: {configs: configsPage, schemas: topicSubjectsPage}},
   {id: "groups", title: "Groups", all: groupsPage, one: groupPage},
-  {id: "queues", title: "Queues", all: queuesPage, one: queuePage},
+  {id: "queues", title: "Queues", all: queuesPage, one: queuePage, tabs: {configs: queueConfigsPage, letters: lettersPage}},
   {id: "access", title: "Access", all: usersPage, tabs: {acls: aclsPage, quotas: quotasPage}, isForMonitors: true},
   {id: "schemas", title: "Schemas", all: subjectsPage, one: subjectPage},
 ];

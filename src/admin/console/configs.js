@@ -1,4 +1,4 @@
-// The configs in force for a topic, with the source of each value.
+// The configs in force for a topic or a queue, with the source of each value.
 import {ask, withQuery} from "./api.js";
 import {h} from "./dom.js";
 import {bytes, span} from "./format.js";
@@ -21,37 +21,42 @@ function inWords(name, value) {
   return kindOf(name) === "ms" ? span(value / 1000) : bytes(+value);
 }
 
-const edit = (topic, {name, value, documentation}) => action("Set config", () => [
+const edit = (kind, owner, {name, value, documentation}) => action("Set config", () => [
   h("p.quiet", documentation),
   input(name, "value", {value}),
   kindOf(name) && h("p.quiet", `Units: ${Object.keys(UNITS[kindOf(name)]).join(", ")}.`),
 ], async values => {
   const text = withoutUnit(name, values.value.trim());
-  await ask("configs", {topic, configs: {[name]: text}});
+  await ask("configs", {[kind]: owner, configs: {[name]: text}});
   return `Set ${name} to ${text}.`;
 }, {text: "Edit", subject: name});
 
-const reset = (topic, {name}) => action("Reset config", () => [
-  h("p", `${topic} will take ${name} from the cluster's defaults again.`),
+const reset = (kind, owner, {name}) => action("Reset config", () => [
+  h("p", `${owner} will take ${name} from the cluster's defaults again.`),
 ], async () => {
-  await ask("configs", {topic, configs: {[name]: null}});
+  await ask("configs", {[kind]: owner, configs: {[name]: null}});
   return `Reset ${name}.`;
 }, {text: "Reset", subject: name});
 
-export const configsPage = {
-  paths: topic => ({slow: withQuery("configs", {topic})}),
-  head: state => [heading(state.name, parts.search(state, "Filter configs")), parts.topicTabs(state)],
+const head = (state, tabs) => [heading(state.name, parts.search(state, "Filter configs")), tabs(state)];
+
+// The kind is "topic" or "queue". The page has the configs whose names match the pattern.
+export const makeConfigsPage = (kind, tabs, pattern = /./) => ({
+  paths: name => ({slow: withQuery("configs", {[kind]: name})}),
+  head: state => head(state, tabs),
 
   view: ({slow: {configs}, session}, state) => [
-    configsPage.head(state),
+    head(state, tabs),
     h("div.card.stacked", table(state, "Configs", [
       ["Config", "name", (name, config) => h("span", {title: config.documentation}, name)],
-      ["Value", null, (_, {name, value, source}) => [h(source === "topic" ? "b" : "span", value),
+      ["Value", null, (_, {name, value, source}) => [h(source === kind ? "b" : "span", value),
         inWords(name, value) && h("span.quiet", ` · ${inWords(name, value)}`)]],
       ["Set by", "source", source => (source === "default" ? h("span.quiet", source) : badge("accent", source)), ".wide"],
       ...parts.actions(session, config => !config.read_only &&
-        [config.source === "topic" && reset(state.name, config), edit(state.name, config)]),
-    ], configs.filter(({name}) => parts.matches(name, state.filter))
-      .sort((a, b) => (b.source === "topic") - (a.source === "topic") || a.name.localeCompare(b.name)))),
+        [config.source === kind && reset(kind, state.name, config), edit(kind, state.name, config)]),
+    ], configs.filter(({name}) => pattern.test(name) && parts.matches(name, state.filter))
+      .sort((a, b) => (b.source === kind) - (a.source === kind) || a.name.localeCompare(b.name)))),
   ],
-};
+});
+
+export const configsPage = makeConfigsPage("topic", parts.topicTabs);

@@ -1,20 +1,28 @@
-// The list of queues (share groups), and the page of one queue.
-import {withQuery} from "./api.js";
+// The list of queues (share groups), and the pages of one queue.
+import {ask, withQuery} from "./api.js";
+import {makeConfigsPage} from "./configs.js";
 import {h} from "./dom.js";
 import {count, exact, plural, span} from "./format.js";
 import * as parts from "./parts.js";
 
-const {badge, card, heading, link, table} = parts;
+const {action, badge, card, heading, link, table} = parts;
 
 const FIGURES = [
   ["Unfinished", "lag", count, ".number"],
-  ["In flight", "in_flight", count, ".number.wide"],
-  ["Retrying", "retrying", count, ".number.wide"],
-  ["Given up", "dead_letters_waiting", count, ".number.wide"],
+  ["Waiting", "waiting", count, ".number.wide"],
+  ["Held", "in_flight", count, ".number.wide"],
+  ["Accepted", "accepted", count, ".number.wide"],
+  ["Dead letters", "dead_letters", count, ".number.wide"],
+  ["Dropped", "dropped", dropped => h(dropped > 0 ? "span.critical" : "span", count(dropped)), ".number.wide"],
   ["Oldest", "oldest_seconds", span, ".number"],
 ];
 
 const idle = ({lag, members}) => lag > 0 && members === 0 && badge("warning", "no worker");
+const blocked = ({obstacle}) => obstacle && badge("critical", "blocked");
+const tabs = state => parts.tabs("queues", state, ["Overview"], ["Configs", "configs"], ["Dead letters", "letters"]);
+// Each share is [number, words].
+const shares = (...list) => h("span.quiet",
+  list.filter(([number]) => number > 0).map(([number, words]) => `${count(number)} ${words}`).join(", "));
 const gaps = ({complete, omitted_queues: omitted}) => [
   omitted > 0 && h("p.empty", `The list lacks ${plural(omitted, "queue")}.`),
   !complete && h("p.empty", "Figures are incomplete: a coordinator or a leader has not answered."),
@@ -26,7 +34,7 @@ export const queuesPage = {
   view: ({list}, state) => [
     heading("Queues", parts.search(state, "Filter queues")),
     h("div.card", table(state, "Queues", [
-      ["Queue", "name", (name, queue) => [link("queues", name), " ", idle(queue)]],
+      ["Queue", "name", (name, queue) => [link("queues", name), " ", blocked(queue) || idle(queue)]],
       ["Workers", "members", exact, ".number"],
       ...FIGURES,
     ], list.queues.filter(({name}) => parts.matches(name, state.filter))
@@ -41,9 +49,16 @@ export const queuePage = {
   view({one}, state) {
     const {partitions = [], workers = [], ...queue} = one.queues[0] ?? {};
     return [
-      heading(state.name, idle(queue)),
-      parts.figures(["Unfinished messages", count(queue.lag)], ["Age of the oldest", span(queue.oldest_seconds)],
-        ["In flight", count(queue.in_flight)], ["Workers", exact(queue.members)]),
+      heading(state.name, idle(queue), blocked(queue)),
+      tabs(state),
+      queue.obstacle && h("div.card", h("p.empty.critical", `Blocked: ${queue.obstacle}`)),
+      parts.figures(
+        ["Unfinished messages", count(queue.lag), shares([queue.in_flight, "held"], [queue.retrying, "retrying"],
+          [queue.dead_letters_waiting, "waiting for the dead-letter topic"])],
+        ["Age of the oldest", span(queue.oldest_seconds)], ["Workers", exact(queue.members)]),
+      parts.figures(["Accepted", count(queue.accepted)], ["Dead letters", count(queue.dead_letters)],
+        ["Dropped", count(queue.dropped),
+          shares(...["attempts", "retention", "compaction"].map(reason => [queue[`dropped_by_${reason}`], `by ${reason}`]))]),
       card("Partitions", table(state, "Partitions", [
         ["Topic", "topic", name => link("topics", name)],
         ["Partition", "partition", String],
@@ -56,4 +71,38 @@ export const queuePage = {
       gaps(one),
     ];
   },
+};
+
+export const queueConfigsPage = makeConfigsPage("queue", tabs, /^(share|errors)\./);
+
+const redrive = queue => action("Redrive", () => [
+  h("p", "This sends the dead letters of ", h("b", queue), " back as new messages, which all readers of their topics get."),
+  parts.input("Letters", "count", {type: "number", min: 1, placeholder: "all"}),
+  parts.choice("A letter that is refused", "failed", ["stops the redrive", "is left out"]),
+], async values => {
+  const {sent, skipped, more} = await ask("redrive",
+    {queue, skip_failed: values.failed === "is left out", ...values.count && {count: +values.count}});
+  return `Sent ${plural(sent, "letter")} back.${skipped ? ` Left out ${exact(skipped)}.` : ""}${more ? " More are left." : ""}`;
+});
+
+const messageLink = (name, {partition, offset}) =>
+  h("a", {href: withQuery("#topics", {name, partition, offset})}, `${partition} @ ${offset}`);
+
+export const lettersPage = {
+  paths: queue => ({slow: withQuery("dead-letters", {queue})}),
+  head: state => [heading(state.name), tabs(state)],
+
+  view: ({slow: {topic, letters, more}, session}, state) => [
+    heading(state.name, session.may_change && (letters.length > 0 || more) && redrive(state.name)),
+    tabs(state),
+    card(["Not sent back yet, in ", link("topics", topic)], table(state, "Dead letters", [
+      ["Letter", null, (_, letter) => messageLink(topic, letter)],
+      ["Topic", null, (_, {job}) => job && link("topics", job.topic), ".wide"],
+      ["Reason", "message", String, ".wide"],
+      ["Attempts", "attempts", exact, ".number.wide"],
+      ["Key", null, (_, {job}) => h("code", job?.key), ".wide"],
+      ["Value", null, (_, {job, problem}) => (job ? h("code", job.value) : h("span.warning", `Cannot go back: ${problem}`))],
+    ], letters)),
+    more && h("p.empty", "These are the first letters. The topic's page has all."),
+  ],
 };

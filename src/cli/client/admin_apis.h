@@ -27,6 +27,7 @@
     X(delete_acls, DELETE_ACLS_TYPE, 3) \
     X(delete_groups, DELETE_GROUPS_TYPE, 2) \
     X(delete_records, DELETE_RECORDS_TYPE, 2) \
+    X(delete_share_group_offsets, DELETE_SHARE_GROUP_OFFSETS_TYPE, 0) \
     X(delete_topics, DELETE_TOPICS_TYPE, 4) \
     X(describe_acls, DESCRIBE_ACLS_TYPE, 3) \
     X(describe_backups, DESCRIBE_BACKUPS_TYPE, 0) \

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "wire/alter_share_group_offsets.h"
+#include "wire/delete_share_group_offsets.h"
 #include "wire/mirrored_commit.h"
 #include "wire/offset_commit.h"
 #include "wire/offset_delete.h"
@@ -300,6 +301,32 @@ static int16_t request_share_starts(struct admin_client *admin, struct admin_bro
     return find_group_error(offsets);
 }
 
+static int16_t request_share_deletion(struct admin_client *admin, struct admin_broker *coordinator,
+                                      struct change *change)
+{
+    const struct group_offsets *offsets = change->offsets;
+    struct delete_share_group_offsets_request request = {
+        .group_id = offsets->group, .topics = allocate_rows(change, sizeof *request.topics)};
+    struct delete_share_group_offsets_response response;
+    for (int32_t i = 0; i < offsets->count; i++) {
+        if (begins_topic(offsets, i)) {
+            request.topics[request.topics_count++].topic_name =
+                wire_string_from(offsets->items[i].topic);
+        }
+    }
+    if (!ADMIN_CALL(admin, coordinator, delete_share_group_offsets, &request, &response)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    for (int32_t i = 0; i < response.responses_count; i++) {
+        for (int32_t j = 0; j < offsets->count; j++) {
+            if (wire_string_equal(response.responses[i].topic_name, offsets->items[j].topic)) {
+                offsets->items[j].error = response.responses[i].error_code;
+            }
+        }
+    }
+    return response.error_code;
+}
+
 static int16_t try_once(struct admin_client *admin, struct admin_broker *coordinator, void *context)
 {
     struct change *change = context;
@@ -319,6 +346,7 @@ int16_t group_offsets_try_change(struct admin_client *admin, enum group_offsets_
         [GROUP_OFFSETS_COMMIT] = request_commit,
         [GROUP_OFFSETS_DELETE] = request_deletion,
         [GROUP_OFFSETS_ALTER_SHARE] = request_share_starts,
+        [GROUP_OFFSETS_DELETE_SHARE] = request_share_deletion,
     };
     struct change context = {.request = requests[change], .offsets = offsets};
     qsort(offsets->items, (size_t)offsets->count, sizeof *offsets->items, compare_items);

@@ -37,9 +37,10 @@ bool group_offsets_fetch(struct admin_client *admin, struct admin_broker *coordi
                          struct group_offsets *groups, int32_t count, bool needs_stable);
 
 enum group_offsets_change {
-    GROUP_OFFSETS_COMMIT,      /* OffsetCommit, for a group without members */
-    GROUP_OFFSETS_DELETE,      /* OffsetDelete */
-    GROUP_OFFSETS_ALTER_SHARE, /* AlterShareGroupOffsets */
+    GROUP_OFFSETS_COMMIT,       /* OffsetCommit, for a group without members */
+    GROUP_OFFSETS_DELETE,       /* OffsetDelete */
+    GROUP_OFFSETS_ALTER_SHARE,  /* AlterShareGroupOffsets */
+    GROUP_OFFSETS_DELETE_SHARE, /* DeleteShareGroupOffsets, for the whole topics of the items */
 };
 
 /* Sorts the items by topic and partition, sends them in one request, and sets all errors.  The

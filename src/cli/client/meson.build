@@ -31,6 +31,7 @@ cli_client_sources = files(
   'quotas.c',
   'reassignment.c',
   'records.c',
+  'redrive_client.c',
   'registry_http.c',
   'restore_requests.c',
   'sasl_client.c',

@@ -6,6 +6,7 @@
 
 #include "cli/tool/output.h"
 #include "cli/tool/units.h"
+#include "share/outcome.h"
 #include "wire/describe_share_group_offsets.h"
 #include "wire/share_group_describe.h"
 
@@ -83,6 +84,21 @@ int16_t queues_find_unused(struct admin_client *admin, struct admin_broker *coor
     return WIRE_ERROR_NONE;
 }
 
+static json_t *make_outcomes(const struct describe_share_group_offsets_response_partition *from)
+{
+    int64_t dropped =
+        from->dropped_by_attempts + from->dropped_by_retention + from->dropped_by_compaction;
+    return json_pack(
+        "{so so so so so so so ss?}", "waiting",
+        tool_json_number(from->acquired >= 0 ? from->lag - from->acquired : -1), "accepted",
+        tool_json_number(from->accepted), "dead_letters", tool_json_number(from->dead_letters),
+        "dropped", tool_json_number(dropped), "dropped_by_attempts",
+        tool_json_number(from->dropped_by_attempts), "dropped_by_retention",
+        tool_json_number(from->dropped_by_retention), "dropped_by_compaction",
+        tool_json_number(from->dropped_by_compaction), "obstacle",
+        from->obstacle != SHARE_OBSTACLE_NONE ? share_obstacle_text(from->obstacle) : NULL);
+}
+
 /* rows is an object whose keys sort by topic and partition. */
 static void add_row(json_t *rows, struct wire_string topic,
                     const struct describe_share_group_offsets_response_partition *partition)
@@ -95,6 +111,7 @@ static void add_row(json_t *rows, struct wire_string topic,
         "retrying", tool_json_number(partition->retrying), "dead_letters_waiting",
         tool_json_number(partition->archiving), "oldest_ms",
         tool_json_number(oldest_ms >= 0 ? MAX(units_now_ms() - oldest_ms, 0) : -1));
+    json_object_update_new(row, make_outcomes(partition));
     if (partition->error_code != WIRE_ERROR_NONE) {
         json_object_set_new(row, "error", json_string(admin_error_text(partition->error_code)));
     }
@@ -165,6 +182,40 @@ static int16_t request_offsets(struct admin_client *admin, struct admin_broker *
     return response.groups->error_code;
 }
 
+static int16_t request_state(struct admin_client *admin, struct admin_broker *coordinator,
+                             void *context)
+{
+    const struct group_offsets *queue = context;
+    struct group_offset *place = queue->items;
+    struct describe_share_group_offsets_request_topic topic = {wire_string_from(place->topic),
+                                                               &place->partition, 1};
+    struct describe_share_group_offsets_request_group asked = {queue->group, &topic, 1};
+    const struct describe_share_group_offsets_request request = {
+        .groups = &asked, .groups_count = 1, .with_progress = true, .with_state = true};
+    struct describe_share_group_offsets_response response;
+    if (!ADMIN_CALL(admin, coordinator, describe_share_group_offsets, &request, &response) ||
+        !admin_expect(admin, response.groups_count == 1)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    const struct describe_share_group_offsets_response_group *group = response.groups;
+    if (group->error_code != WIRE_ERROR_NONE) {
+        return group->error_code;
+    }
+    if (!admin_expect(admin, group->topics_count == 1 && group->topics->partitions_count == 1)) {
+        return WIRE_ERROR_NETWORK_EXCEPTION;
+    }
+    place->offset = group->topics->partitions->start_offset;
+    place->share_state = group->topics->partitions->state;
+    return group->topics->partitions->error_code;
+}
+
+bool queues_fetch_state(struct admin_client *admin, struct group *queue, struct group_offset *place)
+{
+    struct group_offsets asked = {.group = queue->name, .items = place, .count = 1};
+    return coordinators_call(admin, COORDINATORS_OF_GROUPS, queue->name, &queue->coordinator,
+                             request_state, &asked);
+}
+
 /* A figure of the queue is unknown when a partition has not answered, or none knows it. */
 static void add_figure(json_t *document, const char *name, bool is_sum)
 {
@@ -186,11 +237,27 @@ bool queues_describe(struct admin_client *admin, struct group *queue)
         !groups_call(admin, queue, request_offsets)) {
         return false;
     }
-    add_figure(queue->document, "lag", true);
-    add_figure(queue->document, "in_flight", true);
-    add_figure(queue->document, "retrying", true);
-    add_figure(queue->document, "dead_letters_waiting", true);
+    static const char *const sums[] = {"lag",
+                                       "in_flight",
+                                       "retrying",
+                                       "dead_letters_waiting",
+                                       "waiting",
+                                       "accepted",
+                                       "dead_letters",
+                                       "dropped",
+                                       "dropped_by_attempts",
+                                       "dropped_by_retention",
+                                       "dropped_by_compaction"};
+    for (size_t i = 0; i < sizeof sums / sizeof sums[0]; i++) {
+        add_figure(queue->document, sums[i], true);
+    }
     add_figure(queue->document, "oldest_ms", false);
+    json_object_set_new(queue->document, "obstacle", json_null());
+    FOR_EACH_ITEM (row, json_object_get(queue->document, "partitions")) {
+        if (json_is_string(json_object_get(row, "obstacle"))) {
+            json_object_set(queue->document, "obstacle", json_object_get(row, "obstacle"));
+        }
+    }
     return true;
 }
 

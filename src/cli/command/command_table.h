@@ -31,6 +31,8 @@ extern const struct tool_command command_queue_describe;
 extern const struct tool_command command_queue_configure;
 extern const struct tool_command command_queue_reset;
 extern const struct tool_command command_queue_redrive;
+extern const struct tool_command command_queue_peek;
+extern const struct tool_command command_queue_delete;
 extern const struct tool_command command_transaction_list;
 extern const struct tool_command command_transaction_describe;
 extern const struct tool_command command_transaction_abort;

@@ -4,12 +4,14 @@
  * their defaults, and keep the others.
  */
 #include "base/array.h"
+#include "base/text.h"
 #include "cli/client/configs.h"
 #include "cli/command/command_table.h"
 #include "cli/command/topic_backlog.h"
 #include "cli/tool/names.h"
 #include "cli/tool/output.h"
 #include "cli/tool/units.h"
+#include "redrive/names.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -71,6 +73,37 @@ static bool read_arguments(const struct tool_options *options, struct configurat
     return true;
 }
 
+/* Brokers accept any name, as Kafka's do.  The queue then keeps the jobs that it gives up. */
+static void warn_of_letter_topic(struct admin_client *admin, const char *topic)
+{
+    if (!text_begins_with(topic, LETTER_TOPIC_PREFIX)) {
+        tool_fail("warning: %s can take no dead letters: choose a name that begins "
+                  "with " LETTER_TOPIC_PREFIX,
+                  topic);
+        return;
+    }
+    if (!admin_load_metadata(admin)) {
+        return;
+    }
+    if (admin_find_topic(admin, wire_string_from(topic)) == NULL) {
+        tool_fail("warning: dead letters will wait for their topic: flotilla topic create %s "
+                  "-c " LETTER_TOPIC_CONSENT "=true",
+                  topic);
+        return;
+    }
+    json_t *configs = configs_of_topic(admin, topic);
+    if (member_is(json_object_get(configs, LETTER_TOPIC_CONSENT), "value", "false")) {
+        tool_fail("warning: dead letters will wait for their topic: flotilla topic configure "
+                  "%s " LETTER_TOPIC_CONSENT "=true",
+                  topic);
+    }
+    if (strstr(member_text(json_object_get(configs, "cleanup.policy"), "value"), "compact") !=
+        NULL) {
+        tool_fail("warning: %s is compacted, so it takes only copies of jobs with a key", topic);
+    }
+    json_decref(configs);
+}
+
 static int alter(struct admin_client *admin, const struct configuration *configuration)
 {
     bool is_dry_run = tool_has_flag(admin->options, "--dry-run");
@@ -80,6 +113,14 @@ static int alter(struct admin_client *admin, const struct configuration *configu
         (int32_t)configuration->count);
     if (error != WIRE_ERROR_NONE) {
         return admin_check_result(admin, configuration->subject, error);
+    }
+    for (size_t i = 0; configuration->type == CONFIG_RESOURCE_GROUP && i < configuration->count;
+         i++) {
+        const struct config_change *change = &configuration->changes[i];
+        if (strcmp(change->name, REDRIVE_TOPIC_CONFIG) == 0 && change->value != NULL &&
+            *change->value != 0) {
+            warn_of_letter_topic(admin, change->value);
+        }
     }
     return tool_report(admin->options,
                        json_pack("{so ss}", noun_of(configuration, "subject"),

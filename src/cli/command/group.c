@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * group.c -- flotilla group list, describe and delete.
+ * group.c -- flotilla group list, describe and delete, and queue delete.
  */
 #include "cli/client/groups.h"
+#include "cli/client/queues.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 #include "cli/tool/table.h"
@@ -251,12 +252,24 @@ static bool check_all_exist(struct admin_client *admin, struct groups *groups)
     return true;
 }
 
-static int delete_named(struct admin_client *admin)
+/* DeleteGroups would delete a consumer group of such a name too. */
+static bool check_all_queues(struct admin_client *admin, struct groups *queues)
+{
+    for (size_t i = 0; i < queues->count; i++) {
+        if (!queues_describe_existing(admin, &queues->items[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static int delete_named(struct admin_client *admin, bool are_queues)
 {
     struct groups groups = {0};
     int status = TOOL_DONE;
     add_named(&groups, admin->options);
-    if (groups.count > 1 && !check_all_exist(admin, &groups)) {
+    if (are_queues ? !check_all_queues(admin, &groups)
+                   : groups.count > 1 && !check_all_exist(admin, &groups)) {
         groups_free(&groups);
         return TOOL_FAILED;
     }
@@ -265,10 +278,10 @@ static int delete_named(struct admin_client *admin)
         if (!groups_call(admin, group, request_deletion)) {
             status = TOOL_FAILED;
         } else {
-            tool_report(
-                admin->options,
-                json_pack("{so ss}", "group", tool_json_view(group->name), "result", "deleted"),
-                "deleted %s\n", tool_shown(group->name.data));
+            tool_report(admin->options,
+                        json_pack("{so ss}", are_queues ? "queue" : "group",
+                                  tool_json_view(group->name), "result", "deleted"),
+                        "deleted %s\n", tool_shown(group->name.data));
         }
     }
     groups_free(&groups);
@@ -280,7 +293,15 @@ static int run_group_delete(const struct tool_options *options)
     if (tool_positional(options, 0) == NULL) {
         return tool_usage("group delete needs a group");
     }
-    return admin_connect(options->admin) ? delete_named(options->admin) : TOOL_FAILED;
+    return admin_connect(options->admin) ? delete_named(options->admin, false) : TOOL_FAILED;
+}
+
+static int run_queue_delete(const struct tool_options *options)
+{
+    if (tool_positional(options, 0) == NULL) {
+        return tool_usage("queue delete needs a queue");
+    }
+    return admin_connect(options->admin) ? delete_named(options->admin, true) : TOOL_FAILED;
 }
 
 const struct tool_command command_group_list = {
@@ -320,4 +341,16 @@ const struct tool_command command_group_delete = {
     .positionals_max = TOOL_ANY_COUNT,
     .name_stand_ins = "",
     .run = run_group_delete,
+};
+
+const struct tool_command command_queue_delete = {
+    .group = "queue",
+    .name = "delete",
+    .alias = "rm",
+    .usage = "QUEUE...",
+    .text = "Deletes queues without members, and their progress.",
+    .details = "Topics, dead letters and the place of the redrive stay.",
+    .examples = TOOL_EXAMPLES("flotilla queue delete workers"),
+    .positionals_max = TOOL_ANY_COUNT,
+    .run = run_queue_delete,
 };

@@ -3,7 +3,7 @@
  * group_offsets.c -- flotilla group delete-offsets: makes a group forget topics that it has read.
  */
 #include "cli/client/group_offsets.h"
-#include "cli/client/groups.h"
+#include "cli/client/queues.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
@@ -24,6 +24,21 @@ static struct group_offsets find_committed(struct admin_client *admin, const str
         }
     }
     return offsets;
+}
+
+/* Keeps the start offsets of a queue in some partitions. */
+static void keep_chosen(const struct admin_client *admin, struct group_offsets *starts,
+                        const struct partition_set *partitions)
+{
+    int32_t count = 0;
+    for (int32_t i = 0; i < starts->count; i++) {
+        const struct group_offset *at = &starts->items[i];
+        if (partition_set_find(partitions, admin_find_partition(admin, wire_string_from(at->topic),
+                                                                at->partition)) >= 0) {
+            starts->items[count++] = *at;
+        }
+    }
+    starts->count = count;
 }
 
 static int report(const struct admin_client *admin, const struct group_offsets *offsets,
@@ -55,17 +70,27 @@ static int delete_offsets(struct admin_client *admin, struct group *group,
                           const struct partition_set *partitions)
 {
     const char *name = group->name.data;
-    if (member_is(group->document, "state", "Dead")) {
-        return tool_fail("%s: there is no such group", name);
-    }
     struct group_offsets offsets = find_committed(admin, group, partitions);
+    enum group_offsets_change change = GROUP_OFFSETS_DELETE;
+    if (member_is(group->document, "state", "Dead")) { /* as a queue is among consumer groups */
+        if (!queues_fetch_starts(admin, admin_find_broker(admin, group->coordinator), &offsets) ||
+            offsets.count == 0) {
+            return tool_fail("%s: there is no such group", name);
+        }
+        if (tool_has_flag(admin->options, "--partition")) {
+            return tool_fail(
+                "%s is a queue, which forgets only whole topics: leave out --partition", name);
+        }
+        keep_chosen(admin, &offsets, partitions);
+        change = GROUP_OFFSETS_DELETE_SHARE;
+    }
     if (offsets.count == 0) {
         return tool_fail("%s has no offsets in these partitions; nothing was changed", name);
     }
     if (tool_has_flag(admin->options, "--dry-run")) {
         return report(admin, &offsets, "would delete");
     }
-    return group_offsets_change_each(admin, GROUP_OFFSETS_DELETE, &offsets, &group->coordinator)
+    return group_offsets_change_each(admin, change, &offsets, &group->coordinator)
                ? report(admin, &offsets, "deleted")
                : TOOL_FAILED;
 }
@@ -94,7 +119,7 @@ const struct tool_command command_group_delete_offsets = {
     .name = "delete-offsets",
     .usage = "GROUP --topic NAME",
     .text = "Deletes a group's offsets in topics that it no longer reads.",
-    .details = "Members that read other topics may go on.",
+    .details = "Members that read other topics may go on.  A queue must have no members.",
     .options =
         TOOL_OPTIONS({"--topic", 't', "NAME[,NAME...]", "the topics"}, CHOICE_PARTITION_OPTION,
                      {"--dry-run", 0, NULL, "show what would happen, and change nothing"}),

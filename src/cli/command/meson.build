@@ -38,6 +38,7 @@ cli_command_sources = files(
   'produce_advice.c',
   'profile.c',
   'queue.c',
+  'queue_peek.c',
   'queue_redrive.c',
   'queue_reset.c',
   'quota.c',

@@ -15,8 +15,30 @@ static enum colour waiting_colour(const json_t *row)
     return member_number(row, "dead_letters_waiting") > 0 ? COLOUR_RED : COLOUR_NONE;
 }
 
+static enum colour dropped_colour(const json_t *row)
+{
+    return member_number(row, "dropped") > 0 ? COLOUR_RED : COLOUR_NONE;
+}
+
+static void warn_of_obstacle(const struct tool_options *options, const json_t *queue)
+{
+    if (!options->json && *member_text(queue, "obstacle") != 0) {
+        fflush(stdout);
+        tool_fail("%s: %s", member_text(queue, "queue"), member_text(queue, "obstacle"));
+    }
+}
+
 /* clang-format off */
 #define FIGURE_COLUMNS \
+    {">LAG", .count = "lag"}, \
+    {">WAITING", .count = "waiting"}, \
+    {">HELD", .count = "in_flight"}, \
+    {">ACCEPTED", .count = "accepted"}, \
+    {">DEAD LETTERS", .count = "dead_letters"}, \
+    {">DROPPED", .count = "dropped", .colour = dropped_colour}, \
+    {">OLDEST", .duration = "oldest_ms"}
+/* Scripts read these from a pipe. */
+#define PLAIN_COLUMNS \
     {">LAG", .count = "lag"}, \
     {">IN FLIGHT", .count = "in_flight"}, \
     {">RETRYING", .count = "retrying"}, \
@@ -30,6 +52,13 @@ static void print_list(const json_t *rows)
 {
     static const struct table_column columns[] = {
         {"QUEUE", .text = "queue"}, {">MEMBERS", .count = "members"}, FIGURE_COLUMNS, {0}};
+    table_print(rows, columns);
+}
+
+static void print_plain_list(const json_t *rows)
+{
+    static const struct table_column columns[] = {
+        {"QUEUE", .text = "queue"}, {">MEMBERS", .count = "members"}, PLAIN_COLUMNS, {0}};
     table_print(rows, columns);
 }
 
@@ -56,7 +85,11 @@ static int run_queue_list(const struct tool_options *options)
         }
     }
     if (!is_quiet) {
-        tool_print(options, json_incref(rows), print_list);
+        tool_print(options, json_incref(rows),
+                   options->prefers_tables ? print_list : print_plain_list);
+    }
+    FOR_EACH_ITEM (row, rows) {
+        warn_of_obstacle(options, row);
     }
     json_decref(rows);
     groups_free(&queues);
@@ -65,13 +98,8 @@ static int run_queue_list(const struct tool_options *options)
 
 /* ---- describe ---- */
 
-static void print_queue(const json_t *queue)
+static void print_parts(const json_t *queue, const struct table_column *partitions)
 {
-    static const struct table_column partitions[] = {{"TOPIC", .text = "topic"},
-                                                     {">PARTITION", .number = "partition"},
-                                                     {">START", .number = "start"},
-                                                     FIGURE_COLUMNS,
-                                                     {0}};
     static const struct table_column members[] = {{"MEMBER", .text = "member"},
                                                   {"CLIENT", .text = "client"},
                                                   {"HOST", .text = "host"},
@@ -95,6 +123,36 @@ static void print_queue(const json_t *queue)
     }
 }
 
+static void print_plain_queue(const json_t *queue)
+{
+    static const struct table_column partitions[] = {{"TOPIC", .text = "topic"},
+                                                     {">PARTITION", .number = "partition"},
+                                                     {">START", .number = "start"},
+                                                     PLAIN_COLUMNS,
+                                                     {0}};
+    print_parts(queue, partitions);
+}
+
+static void print_queue(const json_t *queue)
+{
+    static const struct table_column partitions[] = {{"TOPIC", .text = "topic"},
+                                                     {">PARTITION", .number = "partition"},
+                                                     {">START", .number = "start"},
+                                                     FIGURE_COLUMNS,
+                                                     {0}};
+    print_parts(queue, partitions);
+    if (member_number(queue, "waiting") > 0) {
+        printf("\nwaiting: %lld for another attempt, %lld for the dead-letter topic\n",
+               member_number(queue, "retrying"), member_number(queue, "dead_letters_waiting"));
+    }
+    if (member_number(queue, "dropped") > 0) {
+        printf("\ndropped: %lld by attempts, %lld by retention, %lld by compaction\n",
+               member_number(queue, "dropped_by_attempts"),
+               member_number(queue, "dropped_by_retention"),
+               member_number(queue, "dropped_by_compaction"));
+    }
+}
+
 static int describe(struct admin_client *admin, struct group *queue)
 {
     if (!queues_describe_existing(admin, queue)) {
@@ -105,7 +163,9 @@ static int describe(struct admin_client *admin, struct group *queue)
         return admin_report(admin);
     }
     json_object_set_new(queue->document, "configs", configs);
-    tool_print(admin->options, json_incref(queue->document), print_queue);
+    tool_print(admin->options, json_incref(queue->document),
+               admin->options->prefers_tables ? print_queue : print_plain_queue);
+    warn_of_obstacle(admin->options, queue->document);
     int status = TOOL_DONE;
     FOR_EACH_ITEM (row, json_object_get(queue->document, "partitions")) {
         if (json_object_get(row, "error") != NULL) {
@@ -131,8 +191,9 @@ static int run_queue_describe(const struct tool_options *options)
 }
 
 #define FIGURES                                                                                    \
-    "LAG counts all unfinished messages.  Workers hold those IN FLIGHT, those\n"                   \
-    "RETRYING wait for another attempt, and those GIVEN UP for the dead-letter topic."
+    "LAG counts all unfinished messages: those WAITING, and those HELD by workers.\n"              \
+    "In a pipe, add -o table for these and the finished ones.  Without it, GIVEN UP\n"             \
+    "counts only the messages that wait for the dead-letter topic."
 
 const struct tool_command command_queue_list = {
     .group = "queue",

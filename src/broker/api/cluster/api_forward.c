@@ -62,7 +62,8 @@ static bool is_relayed(int16_t type, const struct client *client)
     }
     return type == PRODUCE_TYPE || type == FETCH_TYPE || type == LIST_OFFSETS_TYPE ||
            type == OFFSET_COMMIT_TYPE || type == DESCRIBE_PRODUCERS_TYPE ||
-           type == LIST_TRANSACTIONS_TYPE;
+           type == LIST_TRANSACTIONS_TYPE || type == OFFSET_FETCH_TYPE || type == JOIN_GROUP_TYPE ||
+           type == SYNC_GROUP_TYPE || type == LEAVE_GROUP_TYPE;
 }
 
 /* Returns true for the requests by which an admin port causes events (admin/api/fault_events.h). */

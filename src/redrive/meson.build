@@ -1,0 +1,13 @@
+redrive_sources = files(
+  'calls.c',
+  'letters.c',
+  'place.c',
+  'reader.c',
+  'redrive.c',
+  'sender.c',
+)
+redrive_library = static_library('redrive', redrive_sources,
+  include_directories: source_include,
+  dependencies: [base_dependency, wire_dependency])
+redrive_dependency = declare_dependency(link_with: redrive_library, include_directories: source_include,
+  dependencies: [base_dependency, wire_dependency])

@@ -1,0 +1,261 @@
+"""The redrive, and the other commands and routes by which operators look after queues."""
+import contextlib
+import json
+import signal
+import time
+
+import pytest
+
+from cluster import PATIENCE_SECONDS, Cluster, wait_for
+from conftest import show_logs
+from messages import batch
+from secured import ADMIN, ADMIN_PASSWORD, secure
+from share_consumer import ACCEPT, REJECT, RELEASE, Queue, create_topic
+from shell import Shell
+from test_admin_port import basic
+from test_console_routes import ask, guard_admin_ports
+from test_console_workbench import acl, change
+from test_share_groups import KEYS
+from transactional import Brokers, succeed
+
+CONSENT = "errors.deadletterqueue.group.enable"
+CODEC_AT = 22
+OTHER_ID = "A" * 22
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    made = Cluster(tmp_path_factory.mktemp("queue_tool"), size=1, fault_injection="true", retention_check_ms=100, **KEYS)
+    try:
+        yield made.start()
+    finally:
+        show_logs(made)
+        made.end()
+
+
+class Scene:
+    """A queue with a dead-letter topic."""
+
+    def __init__(self, cluster, sh, name):
+        self.cluster, self.name, self.sh, self.brokers = cluster, name, sh, Brokers.of(cluster)
+        create_topic(self.brokers, f"dlq.{name}", configs={CONSENT: "true", "retention.ms": "-1"})
+        self.letters = Queue.existing(self.brokers, f"dlq.{name}")
+        self.queue = Queue(self.brokers, name, errors_deadletterqueue_topic_name=self.letters.name)
+        self.sh(f"flotilla topic configure {name} retention.ms=-1; flotilla queue reset {name} -t {name} --to beginning")
+
+    def run(self, command, *options):
+        return self.cluster.tool("queue", command, self.name, "-o", "json", *options, check=False)
+
+    def described(self):
+        return json.loads(self.run("describe").stdout)
+
+    def peek(self, *options):
+        return [json.loads(line) for line in self.run("peek", *options).stdout.splitlines()]
+
+    def redrive(self, *options):
+        result = self.run("redrive", *options)
+        assert result.stdout, result.stderr
+        return tuple(json.loads(result.stdout)[name] for name in ("sent", "skipped", "repeated"))
+
+    def reject(self, count):
+        self.sh(f"flotilla consume {self.name} --share {self.name} -n {count} --acknowledge reject > /dev/null")
+        wait_for(lambda: self.described()["lag"] == 0, "the dead letters")
+
+    def write_letter(self, offset, value=None, own=None, **headers):
+        headers = {"group": self.name, "topic": self.name, "partition": 0, "offset": offset, **headers}
+        self.letters.send(batch([value], headers=(own or {}) | {
+            f"__dlq.errors.{name.replace('_', '.')}": str(text) for name, text in headers.items()}))
+
+    def waiting(self):
+        return [job["value"] for job in self.peek("-n", 100000)]
+
+    @contextlib.contextmanager
+    def stalled_redrive(self, fault):
+        """Yields a stopped run whose first Produce has met a fault."""
+        self.sh(f"flotilla fault add --name stall --api Produce --topic {self.name} {fault}")
+        process = self.cluster.start_tool("queue", "redrive", self.name)
+        try:
+            self.sh("flotilla fault wait stall")
+            process.send_signal(signal.SIGSTOP)
+            self.sh("flotilla fault clear")
+            yield process
+        finally:
+            process.kill()
+            process.wait()
+
+
+@pytest.fixture(scope="module")
+def sh(cluster):
+    return Shell(cluster)
+
+
+@pytest.fixture
+def scene(cluster, sh, topic_name):
+    yield Scene(cluster, sh, topic_name)
+    cluster.tool("fault", "clear")
+
+
+def jobs(count):
+    return [f"job {number}" for number in range(count)]
+
+
+@pytest.mark.parametrize("fault", ["--lose-response", "--close"])
+def test_a_later_redrive_takes_over_from_one_that_still_lives(scene, fault):
+    scene.queue.send(1500)
+    scene.reject(1500)
+    with scene.stalled_redrive(fault) as first:
+        scene.redrive()
+        first.send_signal(signal.SIGCONT)
+        assert first.wait(PATIENCE_SECONDS) == 1
+    assert scene.redrive() == (0, 0, 0) and sorted(scene.waiting()) == sorted(jobs(1500))
+
+
+def test_a_killed_redrive_repeats_nothing_after_offsets_and_producers_have_expired(make_cluster):
+    cluster = make_cluster(size=1, fault_injection="true", retention_check_ms=100, **KEYS).start()
+    scene = Scene(cluster, Shell(cluster), "jobs")
+    scene.queue.send(5)
+    scene.reject(5)
+    with scene.stalled_redrive("--lose-response"):
+        wait_for(lambda: scene.waiting() == jobs(5), "the batch")
+    (member,) = scene.sh.json("flotilla group describe jobs.redrive")["members"]
+    scene.sh(f"flotilla fault expire-member jobs.redrive {member['member']}")
+    scene.sh("flotilla group reset-offsets witness -t dlq.jobs --to end; flotilla fault advance-clock --by 8d")
+    wait_for(lambda: scene.brokers.group_offset("witness", "dlq.jobs") == -1, "the expiry of other offsets")
+    assert scene.redrive() == (0, 0, 0) and scene.waiting() == jobs(5)
+
+
+def test_a_repeated_letter_goes_back_once(scene):
+    for offset, value in ((0, "forged"), (0, "a"), (0, "a"), (1, "a")):
+        scene.write_letter(offset, value, topic_id=OTHER_ID)
+    assert scene.redrive() == (3, 0, 1)
+    scene.write_letter(1, "a", topic_id=OTHER_ID)
+    assert scene.redrive() == (0, 0, 1)
+    scene.sh(f"flotilla group reset-offsets {scene.name}.redrive -t {scene.letters.name} --to 4")
+    assert scene.redrive() == (1, 0, 0)
+
+
+def test_a_letter_without_a_copy_must_fit_its_record(scene):
+    now_ms = int(time.time() * 1000)
+    scene.queue.send(batch(["a", "b"], first_timestamp=now_ms, headers={"trace": "7"}))
+    scene.queue.send(batch(["younger"], first_timestamp=now_ms + 600000))
+    scene.write_letter(0, own={"trace": "7"}, topic_id=OTHER_ID, timestamp=now_ms, copy="headers")  # a restored topic
+    scene.write_letter(1, own={"trace": "7"})  # an older release
+    scene.write_letter(0, own={"trace": "7"}, topic_id=OTHER_ID, timestamp=now_ms - 1, copy="headers")
+    scene.write_letter(0, topic_id=OTHER_ID, timestamp=now_ms, copy="headers")
+    scene.write_letter(0, topic_id=OTHER_ID, timestamp=-1, copy="nothing")
+    scene.write_letter(1, own={"trace": "8"})
+    for offset in (2, -1, "", 2**63 - 2, 2**63 - 1, 10**30):
+        scene.write_letter(offset)
+    for wrong in ({"partition": 1}, {"partition": 2**32}, {"topic": "x" * 40000}, {"topic": ""}):
+        scene.write_letter(0, "copy", **wrong)
+    assert scene.redrive() == (2, 14, 0) and scene.waiting()[3:] == ["a", "b"]
+
+
+def test_a_redrive_names_the_refused_letter_and_can_pass_it(scene):
+    scene.sh(f"flotilla topic configure {scene.name} max.message.bytes=1000")
+    for offset, value in enumerate(["a", "x" * 5000, str(7**4000), "d"]):
+        scene.write_letter(offset, value)
+    for _ in range(2):
+        refusal = scene.sh.refusal(f"flotilla queue redrive {scene.name}")
+        assert f"{scene.letters.name}-0: the letter at offset 2 cannot" in refusal and "--skip-failed" in refusal
+    assert scene.redrive("--skip-failed") == (1, 1, 0) and scene.waiting() == ["a", "x" * 5000, "d"]
+
+
+def test_jobs_come_back_compressed_singly_and_from_one_fetch(scene):
+    scene.queue.send(batch(jobs(300), compress=True, headers={"deliver-after": "1h", "trace": "7", "delayed-from": "x"}))
+    scene.reject(300)
+    assert [(job["value"], job["attempts"]) for job in scene.peek("--dead-letters", "-n", 2)] == [("job 0", 1), ("job 1", 1)]
+    scene.sh(f"flotilla fault add --api Fetch --topic {scene.name} --delay 1ms")
+    assert scene.redrive() == (300, 0, 0)
+    assert [rule["hits"] for rule in scene.sh.json("flotilla fault list")] == [1]
+    assert scene.brokers.fetch(scene.name, offset=300)["records"][CODEC_AT] == 1
+    assert scene.peek()[0]["headers"] == [{"key": "trace", "value": "7"}] and not scene.peek("--dead-letters")
+    assert scene.queue.worker().take(max_records=1) == [(300, 300, 1)]
+
+
+def test_peek_shows_states_and_costs_no_attempt(scene):
+    scene.queue.configure(share_retry_backoff_ms=600000, errors_deadletterqueue_topic_name="dlq.absent")
+    scene.queue.send(5)
+    assert {job["state"] for job in scene.peek()} == {"waiting"}
+    worker = scene.queue.worker()
+    assert worker.take(max_records=4, share_acquire_mode=1) == [(0, 3, 1)]
+    succeed(worker.acknowledge((0, 0, RELEASE), (1, 1, ACCEPT), (2, 2, REJECT)))
+    assert [(job["offset"], job["state"], job["attempts"]) for job in scene.peek()] == [
+        (0, "retrying", 1), (2, "given-up", 1), (3, "held", 1), (4, "waiting", 0)]
+    assert scene.sh(f"flotilla queue peek {scene.name} -n 1").split()[-4:] == ["retrying", "1", "job", "0"]
+    assert worker.take() == [(4, 4, 1)]
+    wait_for(lambda: "create it" in scene.cluster.tool("queue", "describe", scene.name).stderr, "the obstacle")
+
+
+def test_dropped_jobs_are_counted(scene):
+    scene.sh(f"flotilla queue configure {scene.name} --delete errors.deadletterqueue.topic.name")
+    scene.queue.send(37)
+    scene.reject(37)
+    figures = {"waiting": 0, "accepted": 0, "dead_letters": 0, "dropped": 37, "dropped_by_attempts": 37, "obstacle": None}
+    for shown in (scene.described(), *scene.cluster.brokers[1].status(f"/v1/queues?name={scene.name}")["queues"]):
+        assert figures.items() <= shown.items()
+    assert "dropped: 37 by attempts" in scene.sh(f"flotilla queue describe {scene.name} -o table")
+
+
+def test_a_releasing_reader_sees_each_job_once(scene):
+    scene.queue.send(700)
+    assert scene.sh(f"flotilla consume {scene.name} --share {scene.name} -e --acknowledge release").splitlines() == jobs(700)
+    assert [(job["state"], job["attempts"]) for job in scene.peek("-n", 999)] == [("retrying", 1)] * 700
+
+
+def test_a_closed_pipe_accepts_only_what_was_read(scene):
+    scene.queue.send(600)
+    assert scene.sh.run(f"flotilla consume {scene.name} --share {scene.name} | head -5").stdout.splitlines() == jobs(5)
+    assert scene.described().items() >= {"accepted": 5, "retrying": 2, "waiting": 595, "members": []}.items()
+
+
+def test_configure_warns_of_an_unfit_dead_letter_topic(scene):
+    def warning(topic):
+        return scene.cluster.tool("queue", "configure", scene.name, f"errors.deadletterqueue.topic.name={topic}").stderr
+
+    create_topic(scene.brokers, "dlq.unwilling")
+    assert "begins with dlq." in warning("jobs-dlq") and "topic create dlq.absent" in warning("dlq.absent")
+    assert "topic configure dlq.unwilling" in warning("dlq.unwilling") and not warning(scene.letters.name)
+
+
+def test_a_queue_forgets_a_topic_and_is_deleted(scene):
+    name, sh = scene.name, scene.sh
+    assert "whole topics" in sh.refusal(f"flotilla group delete-offsets {name} -t {name} -p 0")
+    assert "deleted offset 0" in sh(f"flotilla group delete-offsets {name} -t {name}") and not scene.described()["partitions"]
+    scene.write_letter(0, "kept")
+    assert "reads no topic" in sh.refusal(f"flotilla queue redrive {name}")
+    assert "no such share group" in sh.refusal(f"flotilla queue delete {name} {name}.redrive")
+    assert sh(f"flotilla queue delete {name}") == f"deleted {name}\n" and name not in sh("flotilla queue list -q").split()
+
+
+def test_each_admin_port_redrives_with_the_rights_of_its_user(make_cluster):
+    cluster = guard_admin_ports(secure(make_cluster(size=2, authorization="true", offsets_topic_partitions=1,
+                                                    share_topic_partitions=1)))
+    brokers, ann, order = list(cluster.brokers.values()), basic("ann", "secret"), {"queue": "workers", "count": 1}
+    sh = Shell(cluster)
+    sh.place["env"] |= {"FLOTILLA_USER": ADMIN, "FLOTILLA_PASSWORD_FILE": "password"}
+    sh("umask 077; cat > password", ADMIN_PASSWORD)
+    sh(f"""flotilla topic create jobs dlq.jobs -p 1 -c {CONSENT}=true && seq 2 | flotilla produce jobs &&
+        flotilla queue configure workers share.auto.offset.reset=earliest errors.deadletterqueue.topic.name=dlq.jobs &&
+        flotilla consume jobs --share workers -n 2 --acknowledge reject""")
+
+    def letters(broker, login):
+        return [each["job"]["value"] for each in ask(broker, "/v1/dead-letters?queue=workers", None, login).json.get("letters", [])]
+
+    def allow(*right):
+        change(brokers[0], "acls", acl("ann", *right), basic())
+        wait_for(lambda: all(acl("ann", *right) in ask(each, "/v1/acls", None, basic()).json["acls"] for each in brokers), "the ACL")
+
+    wait_for(lambda: letters(brokers[0], basic()) == ["1", "2"], "the letters")
+    change(brokers[0], "users", {"name": "ann", "password": "secret"}, basic())
+    allow("Alter", "kafka-cluster", "Cluster")
+    assert letters(brokers[0], ann) == []
+    for right in (("DescribeConfigs", "workers", "Group"), ("Describe", "workers", "Group"), ("Read", "dlq.jobs"),
+                  ("Read", "workers.redrive", "Group"), ("Read", "jobs"), ("Write", "jobs")):
+        assert {ask(broker, "/v1/redrive", order, ann).status for broker in brokers} == {403}, right
+        allow(*right)
+    for broker, left in zip(brokers, (["2"], []), strict=True):
+        assert ask(broker, "/v1/redrive", order, ann).json.items() >= {"sent": 1, "more": bool(left)}.items()
+        assert letters(broker, ann) == left
+    for wrong in ({}, {"queue": 1}, {"queue": "workers", "count": 0}, {"queue": "q" * 40000}):
+        assert ask(brokers[0], "/v1/redrive", wrong, ann).status == 400
