@@ -6,7 +6,9 @@
 
 #include "base/array.h"
 #include "cli/client/coordinators.h"
+#include "cli/client/queues.h"
 #include "cli/client/records.h"
+#include "cli/tool/document.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
 #include "wire/share_acknowledge.h"
@@ -50,6 +52,11 @@ struct member {
     size_t assigned_count;
     size_t assigned_capacity;
     struct arena arena; /* of one visit */
+    int32_t visit_records_max;
+    bool holds;          /* its records until the end */
+    struct map sessions; /* while it holds: leader's id -> next epoch */
+    struct map held;     /* a set of topic, partition and offset */
+    bool has_lost_locks;
     /* The outcome of one round of visits: */
     bool has_records;
     bool has_pending; /* a leader has records that it could not deliver yet */
@@ -157,6 +164,16 @@ static bool check(struct member *member, const char *subject, int16_t error,
     return admin_check_error(subject, error, message) == TOOL_DONE;
 }
 
+/* Returns false for a record that a holding member gets again. */
+static bool note_held(struct member *member, const struct message *message)
+{
+    const int64_t key[] = {(int64_t)(intptr_t)message->topic, message->partition, message->offset};
+    void *kept = memcpy(admin_allocate(member->admin, 1, sizeof key), key, sizeof key);
+    bool is_new = map_put_bytes(&member->held, kept, sizeof key, kept) == NULL;
+    member->has_lost_locks |= !is_new;
+    return is_new;
+}
+
 /* Gives the acquired records to the reader, and notes the outcome of each offset. */
 static bool take_records(struct member *member, const char *topic,
                          const struct share_fetch_response_partition_data *data,
@@ -175,11 +192,13 @@ static bool take_records(struct member *member, const char *topic,
             range++;
         }
         if (range < end && offset >= range->first_offset) {
-            bool is_wanted = reading->count_left != 0;
-            range->acknowledge_types[offset - range->first_offset] =
-                (int8_t)(is_wanted ? reading->outcome : SHARE_RELEASE);
-            reading->count_left -= reading->count_left > 0;
+            bool is_wanted =
+                reading->count_left != 0 && (!member->holds || note_held(member, &records.message));
             is_good = !is_wanted || reading->take(reading->context, &records.message);
+            range->acknowledge_types[offset - range->first_offset] =
+                (int8_t)(is_wanted && !reading->is_gone ? reading->outcome : SHARE_RELEASE);
+            reading->count_left -= is_wanted && reading->count_left > 0;
+            reading->count_left = reading->is_gone ? 0 : reading->count_left;
         }
     }
     if (records.error != NULL) {
@@ -291,14 +310,27 @@ static void list_partitions(struct member *member, int32_t leader,
     }
 }
 
+static int32_t *session_epoch(struct member *member, const struct admin_broker *leader)
+{
+    int32_t *epoch = map_get(&member->sessions, (uint64_t)leader->id);
+    if (epoch == NULL) {
+        epoch = admin_allocate(member->admin, 1, sizeof *epoch);
+        map_put(&member->sessions, (uint64_t)leader->id, epoch);
+    }
+    return epoch;
+}
+
 /* After a failure the end of the connection releases the records. */
 static bool visit(struct member *member, struct admin_broker *leader)
 {
     const struct share_reading *reading = member->reading;
-    int32_t count = reading->count_left < 0 ? VISIT_RECORDS_MAX
-                                            : (int32_t)MIN(reading->count_left, VISIT_RECORDS_MAX);
+    int32_t count = reading->count_left < 0
+                        ? member->visit_records_max
+                        : (int32_t)MIN(reading->count_left, member->visit_records_max);
+    int32_t *epoch = session_epoch(member, leader);
     struct share_fetch_request request = {.group_id = member->group,
                                           .member_id = wire_string_from(member->id),
+                                          .share_session_epoch = *epoch,
                                           .max_wait_ms = VISIT_WAIT_MS,
                                           .min_bytes = 1,
                                           .max_bytes = VISIT_BYTES_MAX,
@@ -317,13 +349,18 @@ static bool visit(struct member *member, struct admin_broker *leader)
     }
     if (!ADMIN_CALL(member->admin, leader, share_fetch, &request, &response)) {
         member->error = WIRE_ERROR_NETWORK_EXCEPTION;
+        *epoch = 0;
         return true;
     }
+    *epoch = member->holds && response.error_code == WIRE_ERROR_NONE ? *epoch + 1 : 0;
     member->has_pending |= response.has_pending;
     if (!take_response(member, &response, &closing) || !reading->flush(reading->context)) {
         return false;
     }
     if (closing.topics_count > 0) {
+        member->visit_records_max = MIN(2 * member->visit_records_max, VISIT_RECORDS_MAX);
+    }
+    if (closing.topics_count > 0 && !member->holds) {
         acknowledge(member, leader, &closing);
     }
     return true;
@@ -381,6 +418,11 @@ static bool read_rounds(struct member *member)
         if ((units_monotonic_ms() >= member->next_beat_ms && !beat(member)) || !visit_all(member)) {
             return false;
         }
+        if (member->has_lost_locks) {
+            return tool_fail("%s: locks have ended before the last message; flotilla queue peek "
+                             "needs none",
+                             member->group.data) == TOOL_DONE;
+        }
         bool is_stuck = member->error != WIRE_ERROR_NONE || member->assigned_count == 0;
         if (member->has_records) {
             deadline_ms = units_monotonic_ms() + admin->options->timeout_ms;
@@ -399,12 +441,38 @@ static bool read_rounds(struct member *member)
     return true;
 }
 
+/* A full window, a back-off or the order of keys keeps records from a member that holds. */
+static void warn_of_unseen(struct member *member)
+{
+    struct group queue = {.name = member->group, .coordinator = member->coordinator};
+    if (queues_describe(member->admin, &queue) && member_number(queue.document, "waiting") > 0) {
+        tool_fail("%s has %lld more messages, which flotilla queue peek shows", member->group.data,
+                  member_number(queue.document, "waiting"));
+    }
+    json_decref(queue.document);
+}
+
+/* The end of a session releases its records. */
+static void close_sessions(struct member *member)
+{
+    const struct share_acknowledge_request closing = {.group_id = member->group,
+                                                      .member_id = wire_string_from(member->id),
+                                                      .share_session_epoch = SESSION_CLOSE};
+    for (int32_t i = 0; i < member->admin->broker_count; i++) {
+        if (*session_epoch(member, &member->admin->brokers[i]) > 0) {
+            acknowledge(member, &member->admin->brokers[i], &closing);
+        }
+    }
+}
+
 bool share_consume(struct admin_client *admin, struct share_reading *reading)
 {
     struct member member = {.admin = admin,
                             .reading = reading,
                             .group = wire_string_from(reading->group),
-                            .coordinator = -1};
+                            .coordinator = -1,
+                            .visit_records_max = reading->starts_slowly ? 1 : VISIT_RECORDS_MAX,
+                            .holds = reading->exits && reading->outcome == SHARE_RELEASE};
     unsigned long long random[2];
     if (RAND_bytes((unsigned char *)random, sizeof random) != 1) {
         return tool_fail("OpenSSL has no random numbers") == TOOL_DONE;
@@ -412,7 +480,15 @@ bool share_consume(struct admin_client *admin, struct share_reading *reading)
     snprintf(member.id, sizeof member.id, "%016llx%016llx", random[0], random[1]);
     message_arena_init(&member.arena);
     subscribe(&member);
+    map_init(&member.sessions);
+    map_init(&member.held);
     bool is_good = read_rounds(&member);
+    if (is_good && member.holds && reading->count_left != 0) {
+        warn_of_unseen(&member);
+    }
+    close_sessions(&member);
+    map_free(&member.sessions);
+    map_free(&member.held);
     if (member.epoch > 0) {
         member.epoch = EPOCH_LEAVE;
         (void)beat(&member);

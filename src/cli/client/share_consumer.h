@@ -4,6 +4,7 @@
  *
  * The member asks one leader after the other.  Each visit opens a share session, takes records,
  * acknowledges them and closes the session.  So the member holds no record between visits.
+ * Only a member that releases and exits holds its records to the end, or it would get them again.
  *
  * Locality: main thread; blocks.
  */
@@ -22,6 +23,8 @@ struct share_reading {
     enum share_outcome outcome; /* of the records that were taken and flushed */
     int64_t count_left;         /* -1: no limit */
     bool exits;                 /* when no leader has a record for this member */
+    bool starts_slowly; /* the reader may soon be gone, and each record taken costs an attempt */
+    bool is_gone;       /* set by take: this record and all later ones are released */
     /* Both return false after a message.  The records of that visit are then released. */
     bool (*take)(void *context, const struct message *message);
     bool (*flush)(void *context);

@@ -1,14 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * consume_share.c -- flotilla consume --share: prints messages as a member of a share group.
+ *
+ * A pipe takes hundreds of messages that its reader, such as head, may never see.  So the command
+ * writes one message at a time, and waits until the reader has taken it or is gone.
  */
 #include "cli/client/share_consumer.h"
 #include "cli/command/consumption.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
+#include "cli/tool/units.h"
 
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* For the messages of one fetch.  Their locks run, and a reader may wait for the command's end. */
+#define READER_WAIT_MS 2000
+#define QUICK_LOOKS 50
+
+struct printer {
+    struct consumption *consumption;
+    struct share_reading reading;
+    bool is_pipe;
+    int64_t deadline_ms; /* of the wait for the reader; 0: it has not begun */
+};
 
 /* Returns SHARE_GAP for an unknown word. */
 static enum share_outcome outcome_of(const struct tool_options *options)
@@ -46,31 +66,76 @@ bool consume_check_share(const struct tool_options *options)
     return *group != 0 || tool_usage("--share needs the name of a share group") == TOOL_DONE;
 }
 
+static bool is_pipe_empty(void)
+{
+    int bytes = 0;
+    return ioctl(STDOUT_FILENO, FIONREAD, &bytes) != 0 || bytes == 0;
+}
+
+static bool is_pipe_closed(long wait_ns)
+{
+    struct pollfd output = {.fd = STDOUT_FILENO};
+    return ppoll(&output, 1, &(struct timespec){.tv_nsec = wait_ns}, NULL) > 0;
+}
+
+/* Returns false when the reader has ended without the last message. */
+static bool await_reader(struct printer *printer)
+{
+    if (printer->deadline_ms == 0) {
+        printer->deadline_ms = units_monotonic_ms() + READER_WAIT_MS;
+    }
+    if (fflush(stdout) != 0 || ferror(stdout) != 0) {
+        return !is_pipe_closed(0);
+    }
+    for (long looks = 0; !is_pipe_empty() && units_monotonic_ms() < printer->deadline_ms; looks++) {
+        if (is_pipe_closed(looks < QUICK_LOOKS ? 0 : looks * 200)) {
+            return is_pipe_empty();
+        }
+    }
+    return true;
+}
+
 static bool take(void *context, const struct message *message)
 {
-    struct consumption *consumption = context;
-    arena_reset(&consumption->arena);
-    return consume_show(consumption, message);
+    struct printer *printer = context;
+    arena_reset(&printer->consumption->arena);
+    bool is_shown = consume_show(printer->consumption, message);
+    printer->reading.is_gone = printer->is_pipe && !await_reader(printer);
+    return is_shown || printer->reading.is_gone;
 }
 
 static bool flush(void *context)
 {
-    (void)context;
-    return tool_output_is_good();
+    struct printer *printer = context;
+    if (printer->is_pipe && is_pipe_empty()) {
+        printer->deadline_ms = 0;
+    }
+    return printer->reading.is_gone || tool_output_is_good();
 }
 
 int consume_share(struct consumption *consumption, struct admin_client *admin)
 {
-    struct share_reading reading = {
+    struct stat output;
+    struct printer printer = {.consumption = consumption,
+                              .is_pipe =
+                                  fstat(STDOUT_FILENO, &output) == 0 && S_ISFIFO(output.st_mode)};
+    printer.reading = (struct share_reading){
         .group = tool_take_option(admin->options, "--share"),
         .topics = consumption->choice.topics,
         .outcome = outcome_of(admin->options),
         .count_left = consumption->count_left,
         .exits = consumption->exits,
+        .starts_slowly = printer.is_pipe,
         .take = take,
         .flush = flush,
-        .context = consumption,
+        .context = &printer,
     };
     progress_catch_interrupts();
-    return share_consume(admin, &reading) ? TOOL_DONE : TOOL_FAILED;
+    sighandler_t handler = signal(SIGPIPE, SIG_IGN); /* until the member has left */
+    bool is_good = share_consume(admin, &printer.reading);
+    signal(SIGPIPE, handler);
+    if (printer.reading.is_gone) {
+        raise(SIGPIPE);
+    }
+    return is_good && !printer.reading.is_gone ? TOOL_DONE : TOOL_FAILED;
 }
