@@ -124,6 +124,22 @@ def test_a_killed_redrive_repeats_nothing_after_offsets_and_producers_have_expir
     assert scene.redrive() == (0, 0, 0) and scene.waiting() == jobs(5)
 
 
+def test_racing_and_killed_redrives_serve_several_topics_once(scene):
+    other = f"{scene.name}.other"
+    create_topic(scene.brokers, other, partitions=2)
+    scene.sh(f"flotilla queue reset {scene.name} -t {other} --to beginning")
+    for offset, job in enumerate(jobs(600)):
+        scene.write_letter(offset, job, **({"topic": other, "partition": offset % 2} if offset % 3 else {}))
+    scene.sh("flotilla fault add --api Produce --delay 2ms")
+    for place in range(50, 500, 50):
+        with contextlib.ExitStack() as runs:
+            for _ in range(2):
+                runs.callback(runs.enter_context(scene.cluster.start_tool("queue", "redrive", scene.name)).kill)
+            wait_for(lambda place=place: scene.brokers.group_offset(f"{scene.name}.redrive", scene.letters.name) >= place, "progress")
+    scene.redrive()
+    assert sorted(scene.waiting()) == sorted(jobs(600))
+
+
 def test_a_repeated_letter_goes_back_once(scene):
     for offset, value in ((0, "forged"), (0, "a"), (0, "a"), (1, "a")):
         scene.write_letter(offset, value, topic_id=OTHER_ID)
