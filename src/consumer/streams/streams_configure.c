@@ -8,6 +8,9 @@
  * writers, unless the application has fixed the number.  Topics that are joined must have the same
  * number.  A subtopology has a task, and its changelogs have a partition, for each partition of its
  * largest input.
+ *
+ * The number that a join forces on a topic also holds for the topics behind it.  Earlier releases
+ * sized those without the join, and an application that has such topics keeps them.
  */
 #include "consumer/streams/streams_topology.h"
 
@@ -37,14 +40,11 @@ static int32_t largest_input(const struct streams_subtopology *subtopology)
 /* ---- Partitions ---- */
 
 /* Each round carries the numbers at least one subtopology further. */
-static void size_repartition_topics(struct streams_topology *topology, int32_t least_source)
+static void carry_sizes(struct streams_topology *topology)
 {
     for (int32_t i = 0; i < topology->topic_count; i++) {
         struct streams_topic *topic = &topology->topics[i];
-        topic->needed = topic->use == STREAMS_REPARTITION ? topic->info->partitions : 0;
-        if (topic->use == STREAMS_SOURCE) {
-            topic->needed = topic->existing > least_source ? topic->existing : least_source;
-        }
+        topic->needed = is_flexible(topic) && !topic->is_pinned ? 0 : topic->needed;
     }
     for (bool has_grown = true; has_grown;) {
         has_grown = false;
@@ -52,13 +52,27 @@ static void size_repartition_topics(struct streams_topology *topology, int32_t l
             const struct streams_subtopology *writer = &topology->subtopologies[i];
             int32_t most = largest_input(writer);
             for (int32_t j = 0; j < writer->record->repartition_sink_topics_count; j++) {
-                if (is_flexible(writer->sinks[j]) && writer->sinks[j]->needed < most) {
+                if (is_flexible(writer->sinks[j]) && !writer->sinks[j]->is_pinned &&
+                    writer->sinks[j]->needed < most) {
                     writer->sinks[j]->needed = most;
                     has_grown = true;
                 }
             }
         }
     }
+}
+
+static void size_repartition_topics(struct streams_topology *topology, int32_t least_source)
+{
+    for (int32_t i = 0; i < topology->topic_count; i++) {
+        struct streams_topic *topic = &topology->topics[i];
+        topic->is_pinned = false;
+        topic->needed = topic->use == STREAMS_REPARTITION ? topic->info->partitions : 0;
+        if (topic->use == STREAMS_SOURCE) {
+            topic->needed = topic->existing > least_source ? topic->existing : least_source;
+        }
+    }
+    carry_sizes(topology);
 }
 
 bool streams_can_configure(struct streams_topology *topology)
@@ -103,7 +117,9 @@ static bool copartition(struct streams_topology *topology,
         fixed = is_flexible(topic) ? fixed : topic;
     }
     for (int32_t i = 0; i < count; i++) {
-        copartitioned(subtopology, group, i)->needed = fixed != NULL ? fixed->needed : most;
+        struct streams_topic *topic = copartitioned(subtopology, group, i);
+        topic->needed = fixed != NULL ? fixed->needed : most;
+        topic->is_pinned |= fixed != NULL;
     }
     return true;
 }
@@ -129,10 +145,8 @@ static bool count_tasks(struct streams_topology *topology)
     return total <= STREAMS_TASKS_MAX;
 }
 
-/* Returns false when the topics do not fit together. */
-static bool size_topics(struct streams_topology *topology)
+static bool copartition_all(struct streams_topology *topology)
 {
-    size_repartition_topics(topology, 0);
     for (int32_t i = 0; i < topology->subtopology_count; i++) {
         const struct streams_subtopology *subtopology = &topology->subtopologies[i];
         for (int32_t j = 0; j < subtopology->record->copartition_groups_count; j++) {
@@ -141,7 +155,17 @@ static bool size_topics(struct streams_topology *topology)
             }
         }
     }
-    if (!count_tasks(topology)) {
+    return true;
+}
+
+/* Returns false when the topics do not fit together. */
+static bool size_topics(struct streams_topology *topology, bool carries_joins)
+{
+    size_repartition_topics(topology, 0);
+    if (carries_joins && copartition_all(topology)) {
+        carry_sizes(topology);
+    }
+    if (!copartition_all(topology) || !count_tasks(topology)) {
         return false;
     }
     for (int32_t i = 0; i < topology->topic_count; i++) {
@@ -188,7 +212,7 @@ void streams_configure(struct streams_topology *topology)
 {
     if (lacks(topology, false)) {
         topology->status = STREAMS_MISSING_SOURCE_TOPICS;
-    } else if (!size_topics(topology)) {
+    } else if (!size_topics(topology, true) && !size_topics(topology, false)) {
         topology->status = STREAMS_INCORRECTLY_PARTITIONED_TOPICS;
     } else {
         topology->status = lacks(topology, true) ? STREAMS_MISSING_INTERNAL_TOPICS : STREAMS_READY;

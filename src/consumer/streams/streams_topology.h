@@ -42,6 +42,7 @@ struct streams_topic {
     int32_t reader;   /* index of a subtopology; -1: none reads the topic */
     int32_t existing; /* partitions in the cluster; 0: no such topic */
     int32_t needed;   /* partitions that the topology needs; 0: not known */
+    bool is_pinned;   /* a join with a topic of fixed size has set needed */
 };
 
 struct streams_subtopology {

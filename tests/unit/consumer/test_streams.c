@@ -138,6 +138,47 @@ static void joined_topics_get_the_same_partitions(void **state)
     }
 }
 
+/* A stream of 4 partitions gets a new key, joins a table of 3, and is grouped again. */
+static void a_join_sizes_the_topics_behind_it(void **state)
+{
+    (void)state;
+    const struct streams_topology_record_topic_info flexible = {0};
+    int16_t first = 0;
+    struct streams_topology_record_copartition_group joined = {.source_topics = &first,
+                                                               .source_topics_count = 1,
+                                                               .repartition_source_topics = &first,
+                                                               .repartition_source_topics_count =
+                                                                   1};
+    const struct streams_topology_record_subtopology records[] = {
+        {.source_topics_count = 1, .repartition_sink_topics_count = 1},
+        {.source_topics_count = 1,
+         .repartition_sink_topics_count = 1,
+         .copartition_groups = &joined,
+         .copartition_groups_count = 1},
+        {.source_topics_count = 0}};
+    struct streams_topic topics[] = {
+        {.name = {"stream", 6}, .use = STREAMS_SOURCE, .existing = 4},
+        {.name = {"table", 5}, .use = STREAMS_SOURCE, .existing = 3},
+        {.name = {"keyed", 5}, .use = STREAMS_REPARTITION, .info = &flexible, .existing = 3},
+        {.name = {"grouped", 7}, .use = STREAMS_REPARTITION, .info = &flexible}};
+    struct streams_topic *at[] = {&topics[0], &topics[1], &topics[2], &topics[3]};
+    struct streams_subtopology parts[] = {
+        {.record = &records[0], .inputs = &at[0], .input_count = 1, .sinks = &at[2]},
+        {.record = &records[1], .inputs = &at[1], .input_count = 2, .sinks = &at[3]},
+        {.record = &records[2], .inputs = &at[3], .input_count = 1}};
+    struct streams_topology topology = {
+        .topics = topics, .topic_count = 4, .subtopologies = parts, .subtopology_count = 3};
+    streams_configure(&topology);
+    assert_int_equal(topics[3].needed, 3);
+    for (topics[3].existing = 3; topics[3].existing <= 4; topics[3].existing++) {
+        streams_configure(&topology); /* an earlier release has made the topic with 4 */
+        assert_int_equal(topology.status, STREAMS_READY);
+        assert_int_equal(parts[2].task_count, topics[3].existing);
+    }
+    streams_configure(&topology);
+    assert_int_equal(topology.status, STREAMS_INCORRECTLY_PARTITIONED_TOPICS);
+}
+
 /* Returns NONE after the last flaw. */
 static enum wire_error spoil_topology(request *body, int flaw)
 {
@@ -461,6 +502,7 @@ static void members_join_again_after_damaged_records(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_join_sizes_the_topics_behind_it),
         scene_test(the_group_waits_for_its_topics),
         scene_test(joined_topics_get_the_same_partitions),
         scene_test(invalid_topologies_leave_no_group),
