@@ -327,6 +327,22 @@ def test_a_delay_target_needs_the_rights_of_a_client_that_copies_the_records(sit
     assert not alter("leak")
 
 
+@pytest.mark.parametrize("api", ["alter_configs", "incremental_alter_configs"])
+def test_naming_a_dead_letter_topic_needs_write_on_it(site, api):
+    def alter(topic):
+        return errors_in(site.user.ask(api, 1, resources=[{"resource_type": 32, "resource_name": api, "configs": [
+            {"name": "errors.deadletterqueue.topic.name", "value": topic}]}]))
+
+    own = acl(USER, GROUP, ALTER_CONFIGS, api)
+    site.grant(own, acl(USER, TOPIC, WRITE, "dlq.own"))
+    assert alter("dlq.foreign") == {DENIAL[TOPIC]}
+    assert not alter(" dlq.own ")
+    site.grant(own)
+    assert not alter("dlq.own")  # no change
+    assert not alter("")
+    assert alter("dlq.own") == {DENIAL[TOPIC]}
+
+
 def test_a_writer_is_idempotent_but_a_transactional_flag_needs_its_own_right(site):
     site.prepare("flags", "flags")
     site.grant(acl(USER, TOPIC, WRITE, "flags"))

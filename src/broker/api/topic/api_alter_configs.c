@@ -131,17 +131,26 @@ static void plan_broker(const struct broker_shard *shard, const struct resource 
                                      resource->count, replaces, &plan->record, &plan->problem);
 }
 
-static void plan_group(const struct broker_shard *shard, const struct resource *resource,
+static void plan_group(const struct request *request, const struct resource *resource,
                        bool replaces, struct metadata_plan *plan)
 {
-    const struct group_config_request request = {
+    const struct broker_shard *shard = request->shard;
+    for (uint32_t i = 0; i < resource->count; i++) {
+        const struct cluster_config_alteration *alteration = &resource->alterations[i];
+        if (alteration->operation != CLUSTER_CONFIG_DELETE &&
+            !delay_access_check_group(request, resource->name, &alteration->entry,
+                                      &plan->problem)) {
+            return;
+        }
+    }
+    const struct group_config_request change = {
         .group_id = resource->name,
         .alterations = resource->alterations,
         .alteration_count = resource->count,
         .replaces = replaces,
         .bounds = group_bounds_of(shard->config),
     };
-    cluster_plan_alter_group_config(shard->metadata, &request, &plan->record, &plan->problem);
+    cluster_plan_alter_group_config(shard->metadata, &change, &plan->record, &plan->problem);
 }
 
 /* ---- The write ---- */
@@ -162,7 +171,7 @@ static void plan_resource(struct metadata_write *write, uint32_t position,
     } else if (resource->type == CONFIG_RESOURCE_BROKER) {
         plan_broker(write->request->shard, resource, replaces, plan);
     } else if (resource->type == CONFIG_RESOURCE_GROUP) {
-        plan_group(write->request->shard, resource, replaces, plan);
+        plan_group(write->request, resource, replaces, plan);
     } else {
         plan_refuse(&plan->problem, WIRE_ERROR_INVALID_REQUEST, CONFIG_RESOURCE_TYPE_MESSAGE);
     }

@@ -6,7 +6,10 @@
 
 #include "base/memory.h"
 #include "broker/access/access.h"
+#include "broker/connection/request.h"
 #include "broker/route/topic_place.h"
+#include "broker/state/broker_shard.h"
+#include "cluster/group_config.h"
 #include "cluster/plan.h"
 
 #include <string.h>
@@ -32,6 +35,29 @@ bool delay_access_check(const struct request *request, const struct cluster_topi
         plan_refuse(problem, WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED,
                     "delay.target needs the right Write on the target, and Read on a topic that "
                     "exists already.");
+    }
+    return is_allowed;
+}
+
+bool delay_access_check_group(const struct request *request, struct wire_string group_id,
+                              const struct topic_config_entry *entry,
+                              struct cluster_problem *problem)
+{
+    const enum group_config_key key = GROUP_CONFIG_DEAD_LETTER_TOPIC;
+    const struct topic_config_row *row = &group_config_rows[key];
+    if (group_config_key_of((struct wire_string){entry->name, entry->name_length}) != key ||
+        entry->value_length <= 0) {
+        return true;
+    }
+    const struct group_config *config = cluster_group_config(request->shard->metadata, group_id);
+    char *topic = topic_config_trimmed(row, entry->value, (size_t)entry->value_length);
+    bool is_allowed = *topic == '\0' || wire_string_equal(group_config_text(config, key), topic) ||
+                      access_check_topic(request, ACL_OPERATION_WRITE, wire_string_from(topic)) ==
+                          WIRE_ERROR_NONE;
+    memory_free(topic);
+    if (!is_allowed) {
+        plan_refuse(problem, WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED,
+                    "%s needs the right Write on the topic.", row->name);
     }
     return is_allowed;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * delay_access.h -- checks the permissions for a change of delay.target.
+ * delay_access.h -- checks the permissions for a change of delay.target or of a dead-letter topic.
  *
  * Brokers forward records in no client's name.  So the client that names a target must be allowed
  * to write to it, and to read an existing topic whose records it sends there.
@@ -18,5 +18,9 @@ struct request;
  */
 bool delay_access_check(const struct request *request, const struct cluster_topic *topic,
                         const struct topic_config_entry *entry, struct cluster_problem *problem);
+/* Does the same for a config of a group. */
+bool delay_access_check_group(const struct request *request, struct wire_string group_id,
+                              const struct topic_config_entry *entry,
+                              struct cluster_problem *problem);
 
 #endif
