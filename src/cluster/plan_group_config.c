@@ -5,9 +5,11 @@
  * The record names only the altered configs, so two requests at once do not undo each other.
  */
 #include "base/memory.h"
+#include "base/text.h"
 #include "cluster/metadata.h"
 #include "cluster/plan.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -34,6 +36,31 @@ static bool take_text(struct altered *altered, enum group_config_key key, struct
     return true;
 }
 
+/* Adds the broker's key to the refusal of a number beyond its bound.  The bounds of share.a.b are
+ * group_share_min_a_b and group_share_max_a_b. */
+static void name_bound(const struct topic_config_row *row, const struct topic_config_entry *entry,
+                       struct cluster_problem *problem)
+{
+    char *text = topic_config_trimmed(row, entry->value, (size_t)entry->value_length);
+    char *end;
+    long long number = strtoll(text, &end, 10);
+    bool is_possible = end != text && *end == '\0' && number >= 0 && number <= INT32_MAX;
+    memory_free(text);
+    if (!is_possible || (number >= row->min && number <= row->max)) {
+        return;
+    }
+    int kind_length = (int)strcspn(row->name, ".");
+    const char *rest = row->name + kind_length + 1;
+    rest += text_begins_with(rest, "num.") ? strlen("num.") : 0;
+    size_t used = strlen(problem->message);
+    snprintf(problem->message + used, sizeof problem->message - used,
+             "; the broker's key group_%.*s_%s_%s sets this bound", kind_length, row->name,
+             number < row->min ? "min" : "max", rest);
+    for (char *dot = problem->message + used; (dot = strchr(dot, '.')) != NULL;) {
+        *dot = '_';
+    }
+}
+
 static bool take_value(struct altered *altered, enum group_config_key key,
                        const struct topic_config_entry *entry,
                        const struct group_config_bounds *bounds, struct cluster_problem *problem)
@@ -49,6 +76,9 @@ static bool take_value(struct altered *altered, enum group_config_key key,
         return false;
     }
     if (!plan_check_value(&row, entry, problem)) {
+        if (!is_text && row.broker_name[0] != '\0') {
+            name_bound(&row, entry, problem);
+        }
         return false;
     }
     char *text = topic_config_trimmed(&row, entry->value, (size_t)entry->value_length);
