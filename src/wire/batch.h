@@ -131,6 +131,7 @@ struct wire_header {
 
 /* Takes the first header off a copy of a record's headers.  Returns false when none is left. */
 bool wire_header_take(struct wire_bytes *headers, struct wire_header *header);
+void wire_header_write(const struct wire_header *header, struct wire_writer *writer);
 /* Removes some headers of a record.  The others replace the content of scratch, and live there. */
 void wire_record_remove_headers(struct wire_record *record,
                                 bool (*is_removed)(const struct wire_header *header),
@@ -204,6 +205,8 @@ struct wire_batch_writer {
 };
 
 void wire_batch_writer_begin(struct wire_batch_writer *batch, int64_t timestamp_ms);
+/* Begins with the producer, the times and the flags of another whole batch. */
+void wire_batch_writer_begin_like(struct wire_batch_writer *batch, const struct wire_batch *model);
 void wire_batch_writer_add(struct wire_batch_writer *batch, const void *key, int32_t key_length,
                            const void *value, int32_t value_length);
 /* Adds a record with the key, the value and the headers of another, and further headers behind. */

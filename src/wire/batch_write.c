@@ -34,6 +34,14 @@ static size_t varint_bytes(int32_t value)
     return bytes;
 }
 
+void wire_batch_writer_begin_like(struct wire_batch_writer *batch, const struct wire_batch *model)
+{
+    batch->record_count = 0;
+    wire_writer_init(&batch->writer, model->total_bytes);
+    wire_write_raw(&batch->writer, model->data, WIRE_BATCH_HEAD_BYTES);
+    batch->writer.buf->data[PLACE_COMPRESSION] &= (uint8_t)~wire_batch_compression(model);
+}
+
 void wire_batch_writer_begin(struct wire_batch_writer *batch, int64_t timestamp_ms)
 {
     struct wire_writer *writer = &batch->writer;
@@ -94,6 +102,12 @@ void wire_batch_writer_add_record(struct wire_batch_writer *batch, const struct 
     }
 }
 
+void wire_header_write(const struct wire_header *header, struct wire_writer *writer)
+{
+    write_part(writer, header->key);
+    write_part(writer, header->value);
+}
+
 void wire_record_remove_headers(struct wire_record *record,
                                 bool (*is_removed)(const struct wire_header *header),
                                 struct wire_writer *scratch)
@@ -104,8 +118,7 @@ void wire_record_remove_headers(struct wire_record *record,
         if (is_removed(&header)) {
             record->header_count--;
         } else {
-            write_part(scratch, header.key);
-            write_part(scratch, header.value);
+            wire_header_write(&header, scratch);
         }
     }
     record->headers = (struct wire_bytes){scratch->buf->data, (int32_t)scratch->buf->length_bytes};
@@ -151,9 +164,13 @@ struct buf *wire_batch_writer_compress(struct wire_batch_writer *batch,
             ? wire_compress((int)compression, plain->data + WIRE_BATCH_HEAD_BYTES, bytes)
             : NULL;
     if (body != NULL && body->length_bytes < bytes) {
-        plain->data[PLACE_COMPRESSION] = (uint8_t)compression;
-        plain->length_bytes = WIRE_BATCH_HEAD_BYTES;
+        /* A new buf, because a log keeps the whole buf of a batch, and counts only its length. */
+        plain = wire_writer_take(&batch->writer);
+        plain->data[PLACE_COMPRESSION] |= (uint8_t)compression;
+        wire_writer_init(&batch->writer, WIRE_BATCH_HEAD_BYTES + body->length_bytes);
+        wire_write_raw(&batch->writer, plain->data, WIRE_BATCH_HEAD_BYTES);
         wire_write_raw(&batch->writer, body->data, body->length_bytes);
+        buf_release(plain);
     }
     buf_release(body);
     return wire_batch_writer_finish(batch);
