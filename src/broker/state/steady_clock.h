@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * steady_clock.h -- this broker's opinion of the time for delayed records: the wall clock, whose
- * jumps count only when they have lasted for AGE_CLOCK_PATIENCE_NS.
+ * jumps count only when they have lasted for AGE_CLOCK_PATIENCE_NS.  Until then either time may be
+ * right, and the range holds both.
  *
  * The age clock would not do.  It lags after every start, and follows a jump backward at once,
  * which would shorten the delay of the records that are appended then.
@@ -12,6 +13,8 @@
 #define BROKER_STATE_STEADY_CLOCK_H
 
 #include "broker/state/age_clock.h"
+
+#include <stdlib.h>
 
 #define STEADY_CLOCK_JUMP_MS_MIN 10
 
@@ -25,6 +28,7 @@ struct time_range {
 struct steady_clock {
     int64_t lead_ms;     /* how far this clock is ahead of the monotonic one */
     uint64_t follows_ns; /* time from which a jump of the wall clock counts */
+    int64_t lasting_ms;  /* the part of this jump that every reading has shown; 0: no jump */
 };
 
 /* The caller asks at least every few seconds. */
@@ -33,12 +37,20 @@ static inline struct time_range steady_clock_read(struct steady_clock *clock, in
 {
     int64_t monotonic_ms = (int64_t)(now_ns / AGE_CLOCK_NS_A_MS);
     int64_t jump_ms = wall_ms - monotonic_ms - clock->lead_ms;
-    if (now_ns >= clock->follows_ns ||
-        (jump_ms > -STEADY_CLOCK_JUMP_MS_MIN && jump_ms < STEADY_CLOCK_JUMP_MS_MIN)) {
-        *clock = (struct steady_clock){wall_ms - monotonic_ms, now_ns + AGE_CLOCK_PATIENCE_NS};
+    if (clock->follows_ns == 0 || llabs(jump_ms) < STEADY_CLOCK_JUMP_MS_MIN) {
+        *clock = (struct steady_clock){wall_ms - monotonic_ms, now_ns + AGE_CLOCK_PATIENCE_NS, 0};
+    } else if (clock->lasting_ms != 0 && (jump_ms < 0) != (clock->lasting_ms < 0)) {
+        *clock = (struct steady_clock){clock->lead_ms, now_ns + AGE_CLOCK_PATIENCE_NS, jump_ms};
+    } else if (clock->lasting_ms == 0 || llabs(jump_ms) < llabs(clock->lasting_ms)) {
+        clock->lasting_ms = jump_ms;
+    }
+    if (now_ns >= clock->follows_ns) {
+        *clock = (struct steady_clock){clock->lead_ms + clock->lasting_ms,
+                                       now_ns + AGE_CLOCK_PATIENCE_NS, 0};
     }
     int64_t steady_ms = monotonic_ms + clock->lead_ms;
-    return (struct time_range){steady_ms < wall_ms ? steady_ms : wall_ms, steady_ms + 1};
+    return steady_ms < wall_ms ? (struct time_range){steady_ms, wall_ms + 1}
+                               : (struct time_range){wall_ms, steady_ms + 1};
 }
 
 #endif

@@ -120,7 +120,24 @@ static void the_steady_clock_follows_only_jumps_that_last(void **state)
             struct time_range time =
                 steady_clock_read(&clock, wall_ms, (uint64_t)ms * AGE_CLOCK_NS_A_MS);
             assert_int_equal(time.earliest_ms, wall_ms < steady_ms ? wall_ms : steady_ms);
-            assert_int_equal(time.latest_ms, steady_ms + 1);
+            assert_int_equal(time.latest_ms, (wall_ms > steady_ms ? wall_ms : steady_ms) + 1);
+        }
+    }
+}
+
+static void a_second_jump_does_not_inherit_the_age_of_the_first(void **state)
+{
+    (void)state;
+    const int64_t begin_ms = 1800000000000;
+    for (int i = 0; i < 4; i++) {
+        int64_t first_ms = i % 2 == 0 ? 50 : -50;
+        int64_t second_ms = i < 2 ? 3600000 : -3600000;
+        struct steady_clock clock = {0};
+        for (int64_t ms = 0; ms < PATIENCE_MS + 60000; ms += 1000) {
+            int64_t off_ms = ms == 0 ? 0 : ms < PATIENCE_MS - 5000 ? first_ms : second_ms;
+            struct time_range time =
+                steady_clock_read(&clock, begin_ms + ms + off_ms, (uint64_t)ms * AGE_CLOCK_NS_A_MS);
+            assert_in_range(begin_ms + ms, time.earliest_ms - 50, time.latest_ms + 50);
         }
     }
 }
@@ -129,6 +146,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_steady_clock_follows_only_jumps_that_last),
+        cmocka_unit_test(a_second_jump_does_not_inherit_the_age_of_the_first),
         cmocka_unit_test(test_a_jump_of_minutes_is_not_followed),
         cmocka_unit_test(test_a_clock_that_was_set_is_followed),
         cmocka_unit_test(test_a_clock_that_wanders),
