@@ -11,6 +11,7 @@
 #ifndef DELAY_DUE_H
 #define DELAY_DUE_H
 
+#include "delay/time_text.h"
 #include "wire/batch.h"
 
 #define DELAY_HEADER_AT "deliver-at"
@@ -18,13 +19,15 @@
 #define DELAY_HEADER_ORIGIN "delayed-from" /* added on the way to the target */
 
 #define DELAY_MS_MAX (366 * INT64_C(86400000))
-#define DELAY_DUE_BITS 44 /* until the year 2527 */
-#define DELAY_DUE_MS_MAX ((INT64_C(1) << DELAY_DUE_BITS) - 1)
+/* Numbers from 2001 in seconds to 1973 in milliseconds are surely meant as seconds. */
+#define DELAY_SECONDS_MIN INT64_C(1000000000)
+#define DELAY_SECONDS_END INT64_C(100000000000)
 
-/* Reads milliseconds since 1970, or a time of RFC 3339, which is rounded up to a millisecond. */
-bool delay_parse_time(struct wire_bytes text, int64_t *time_ms);
-/* Reads whole numbers with the units ms, s, m, h, d and w, such as "30s" or "1h30m". */
-bool delay_parse_duration(struct wire_bytes text, int64_t *duration_ms);
+static inline bool delay_header_is(const struct wire_header *header, const char *name)
+{
+    return wire_string_equal(
+        (struct wire_string){(const char *)header->key.data, header->key.length}, name);
+}
 
 /* Finds the latest time that a header of the record names, or else that of its batch.  Returns
  * NULL, or why a producer must not send the record.  *due_ms is valid even then, and lies between 0

@@ -1,4 +1,4 @@
-delay_sources = files('due.c', 'obstacle.c', 'progress.c', 'schedule.c')
+delay_sources = files('due.c', 'headers.c', 'obstacle.c', 'progress.c', 'schedule.c', 'time_text.c')
 delay_library = static_library('delay', delay_sources,
   include_directories: source_include,
   dependencies: [base_dependency, wire_dependency])

@@ -10,6 +10,11 @@
 #include <string.h>
 
 #define PROGRESS_VERSION 0
+/* The highest byte of NewestGroupId says how a round is cut into batches.  A new version of the
+ * whole would hide the progress from an older release that holds a mirror, and never uses the
+ * route. */
+#define SPREADING_VERSION 1
+#define GROUP_ID_BITS 56
 #define DECODED_BYTES_MAX 1024
 
 /* The key of the control record: version 0, and a type far from those of Kafka. */
@@ -25,7 +30,9 @@ struct buf *delay_progress_encode(const struct delay_progress *progress)
         .is_open = progress->is_open,
         .target_id = progress->route.target_id,
         .partition_count = progress->route.partition_count,
-        .newest_group_id = progress->route.newest_group_id,
+        .newest_group_id =
+            progress->route.newest_group_id |
+            (progress->route.spreads ? (int64_t)SPREADING_VERSION << GROUP_ID_BITS : 0),
         .producer_id = progress->route.producer_id,
         .producer_epoch = progress->route.producer_epoch,
     };
@@ -54,8 +61,10 @@ static bool take_record(struct delay_progress *progress, const struct delay_prog
         .oldest_offset = record->oldest_offset,
         .step_count = (uint32_t)step_count,
         .is_open = record->is_open,
-        .route = {record->target_id, record->partition_count, record->newest_group_id,
-                  record->producer_id, record->producer_epoch},
+        .route = {record->target_id, record->partition_count,
+                  record->newest_group_id & ((INT64_C(1) << GROUP_ID_BITS) - 1),
+                  record->producer_id, record->producer_epoch,
+                  (uint64_t)record->newest_group_id >> GROUP_ID_BITS == SPREADING_VERSION},
     };
     for (int32_t i = 0; i < record->steps_count; i++) {
         const struct delay_progress_record_step *step = &record->steps[i];

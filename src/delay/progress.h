@@ -36,6 +36,7 @@ struct delay_route {
     int64_t newest_group_id; /* of the target; metadata without this Raft group is too old */
     int64_t producer_id;     /* -1: none yet */
     int16_t producer_epoch;  /* numbers the rounds */
+    bool spreads; /* records without a key go to all partitions; from feature level 12 on */
 };
 
 struct delay_progress {

@@ -9,16 +9,20 @@ import pytest
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from conftest import show_logs
 from messages import batch
+from release_build import RELEASED
+from share_consumer import REJECT, Queue
+from test_released import unpack
 from transactional import Brokers, Producer
 
 MESSAGE_TOO_LARGE, POLICY_VIOLATION, INVALID_RECORD = 10, 44, 87
 WAITING_MAX = 3000
+SPENT = {"deliver-at": "delayed-until", "deliver-after": "delayed-for"}
 
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     made = Cluster(tmp_path_factory.mktemp("delay"), retention_check_ms=100, transaction_topic_partitions=1,
-                   delayed_records_max=WAITING_MAX, leader_balance="false")
+                   delayed_records_max=WAITING_MAX, leader_balance="false", fault_injection="true")
     try:
         yield made.start()
     finally:
@@ -91,7 +95,8 @@ def test_records_arrive_whole_in_the_partition_of_their_key_and_not_early(cluste
     for i, record in enumerate(records):
         message = arrived[record["key"]]
         *headers, (name, origin) = message.headers()
-        assert (message.value(), headers, message.partition()) == (record["value"], record["headers"], partitions[record["key"]])
+        spent = [(SPENT.get(key, key), value) for key, value in record["headers"]]
+        assert (message.value(), headers, message.partition()) == (record["value"], spent, partitions[record["key"]])
         assert (name, stored[origin].key()) == ("delayed-from", record["key"])
         assert message.timestamp()[1] >= begin + kinds[i % 5][1]
 
@@ -113,7 +118,7 @@ def test_a_produce_is_refused_with_the_reason(cluster):
     begin = now_ms()
     cluster.tool("produce", "strict.later", "-k", "k", "-v", "v", "--after", "0.3s")
     (message,) = read(cluster, "strict", 1)
-    assert message.headers()[0] == ("deliver-after", b"300ms") and message.timestamp()[1] >= begin + 300
+    assert message.headers()[0] == ("delayed-for", b"300ms") and message.timestamp()[1] >= begin + 300
 
 
 def test_configs_that_would_lose_or_circle_records_are_refused(cluster):
@@ -132,7 +137,7 @@ def test_only_committed_records_pass_a_chain(cluster):
     make(cluster, "paid.later", "delay.target=paid.soon", "delay.ms=200")
     brokers = Brokers.of(cluster)
     producer = Producer(brokers, "payer").init()
-    producer.send("paid.later", ["aborted"])
+    producer.send("paid.later", ["aborted"] * 50, compress=True, headers={"deliver-after": "PT0S"})  # the leader rewrites it
     producer.abort()
     begin = now_ms()
     producer.send("paid.later", ["committed"], compress=True)
@@ -195,6 +200,94 @@ def test_a_full_leader_refuses_until_records_are_deleted(cluster):
     assert send(cluster, "full.later", [{"value": "v"}]) == [POLICY_VIOLATION]
     purge(cluster, "full.later")
     wait_for(lambda: waiting(cluster) == 0, "no record waits")
+
+
+@pytest.mark.parametrize("codec, number, config", [("gzip", 1, "producer"), ("snappy", 2, "producer"), ("lz4", 3, "producer"),
+                                                   ("zstd", 4, "producer"), ("none", 3, "lz4")])
+def test_a_round_reaches_all_partitions_compressed(cluster, codec, number, config):
+    make(cluster, f"{codec}.later", f"delay.target={codec}")
+    records = [{"value": "job " * 50, "headers": {"deliver-after": "PT0.1S"}}] * 200
+    assert not any(send(cluster, f"{codec}.later", records, **{"compression.type": codec, "linger.ms": 200}))
+    make(cluster, codec, f"compression.type={config}", partitions=4)
+    partitions = [message.partition() for message in read(cluster, codec, 200, 4)]
+    assert [partitions.count(each) for each in range(4)] == [50] * 4
+    assert Brokers.of(cluster).fetch(codec)["records"][22] == number
+
+
+def test_a_chain_counts_deliver_after_again_and_a_later_delay_does_not(cluster):
+    make(cluster, "spent")
+    make(cluster, "spent.soon", "delay.target=spent", "delay.ms=700")
+    make(cluster, "spent.later", "delay.target=spent.soon")
+    begin = now_ms()
+    assert not any(send(cluster, "spent.later", [{"headers": [("deliver-at", b"1"), ("deliver-after", b"200ms")]}]))
+    (first,) = read(cluster, "spent", 1)
+    assert first.headers() == [("delayed-until", b"1"), ("delayed-for", b"200ms"), ("delayed-from", b"spent.soon-0@0")]
+    assert first.timestamp()[1] >= begin + 400
+    begin = now_ms()
+    assert not any(send(cluster, "spent.soon", [{"headers": first.headers()}]))
+    second = read(cluster, "spent", 2)[1]
+    assert second.timestamp()[1] >= begin + 700 and len(second.headers()) == 3
+
+
+def test_printed_times_and_near_misses_wait_until_the_clock_is_advanced(cluster):
+    make(cluster, "printed")
+    make(cluster, "printed.later", "delay.target=printed")
+    span = datetime.timedelta(days=2)
+    then = datetime.datetime.now(datetime.timezone.utc) + span
+    headers = [("deliver-after", str(span)), ("deliver-at", f"{then:%FT%T%z}"), ("deliver-at", str(then.timestamp() * 1000)),
+               ("deliver-at", "3600000"), ("deliver-at", f"{then:%Y%m%d}"), ("x-delay", "5000")]
+    assert not any(send(cluster, "printed.later", [{"value": header[0], "headers": [header]} for header in headers]))
+    brokers = Brokers.of(cluster)
+    assert wait_for(lambda: brokers.read("printed"), "the record without a time") == ["x-delay"]
+    assert sum(broker.metric("flotilla_delayed_near_misses_total") for broker in cluster.brokers.values()) == 3
+    wait_for(lambda: "printed.later has accepted a doubtful record" in cluster.all_logs(), "the line in the log")
+    cluster.tool("fault", "advance-clock", "--by", "3d")
+    read(cluster, "printed", len(headers))
+    cluster.tool("fault", "clear")
+
+
+def test_a_round_follows_a_corrected_target(cluster):
+    brokers = Brokers.of(cluster)
+    make(cluster, "right", "cleanup.policy=compact")  # must not hold up records without a key
+    for count, config in enumerate(["mirror.source=elsewhere", "min.insync.replicas=4"], 1):
+        later = f"wrong{count}.later"
+        make(cluster, f"wrong{count}", config)
+        make(cluster, later, f"delay.target=wrong{count}")
+        assert not any(send(cluster, later, [{"value": "job"}]))
+        wait_for(lambda later=later: brokers.end_offset(later) == 2, "the announcement")
+        cluster.tool("topic", "configure", later, "delay.target=right")
+        read(cluster, "right", count)
+
+
+def test_a_full_broker_drains_a_chain_and_stays_bounded(make_cluster):
+    cluster = make_cluster(size=1, delayed_records_max=100, offsets_topic_partitions=1, share_topic_partitions=1).start()
+    brokers = Brokers.of(cluster)
+    make(cluster, "second", "delay.target=due", "max.message.bytes=2000")
+    make(cluster, "first", "delay.target=second")
+    make(cluster, "dlq.later", "delay.target=due", "errors.deadletterqueue.group.enable=true")
+    brokers.ask(("first", 0), "produce", 9, acks=-1, timeout_ms=10000, topic_data=[
+        {"name": "first", "partition_data": [{"records": batch(["job"] * 300)}]}])
+    wait_for(lambda: "second has refused a batch: As many" in cluster.all_logs(), "the bound of the chain")
+    assert 0 < len(brokers.read("second")) < 100
+
+    queue = Queue(brokers, "failing", errors_deadletterqueue_topic_name="dlq.later")
+    queue.send(1)
+    worker = queue.worker()
+    assert worker.take() and not worker.acknowledge((0, 0, REJECT))
+    wait_for(lambda: "dlq.later has refused a batch: As many" in cluster.all_logs(), "a dead letter that waits")
+    make(cluster, "due")
+    read(cluster, "due", 301)
+
+
+def test_a_round_from_before_the_upgrade_is_repeated_as_it_was_announced(make_cluster):
+    cluster = unpack(make_cluster(tls=False), RELEASED / "format4-delay.tar.xz").start()
+    make(cluster, "old", "min.insync.replicas=4", partitions=4)
+    make(cluster, "old.later", "delay.target=old")
+    assert not any(send(cluster, "old.later", [{"headers": {"deliver-at": "1"}}] * 8, **{"linger.ms": 1000}))
+    wait_for(lambda: Brokers.of(cluster).end_offset("old.later") == 9, "the announcement")
+    wait_for(lambda: cluster.tool("cluster", "upgrade", check=False).returncode == 0, "the upgrade")
+    cluster.kill_and_restart().tool("topic", "configure", "old", "min.insync.replicas=2")
+    assert {(message.partition(), message.headers()[0][0]) for message in read(cluster, "old", 8, 4)} == {(1, "deliver-at")}
 
 
 def test_each_record_arrives_once_through_stops_and_kills(cluster):

@@ -21,6 +21,7 @@
 #include "broker/partition/appender.h"
 #include "broker/peer/cluster_time.h"
 #include "broker/state/broker_shard.h"
+#include "cluster/feature.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -35,7 +36,7 @@
 #define STALL_NS (30000 * MS)
 #define READ_BYTES (512u * 1024)
 #define ROUND_BYTES_MAX (1024 * 1024)
-#define ORIGIN_BYTES 48 /* of the added header, without the topic's name */
+#define ORIGIN_BYTES 48 /* growth of the headers, without the topic's name */
 
 enum phase { PHASE_NEW, PHASE_IDLE, PHASE_PLANNED, PHASE_ANNOUNCED, PHASE_SENT };
 
@@ -63,8 +64,10 @@ struct delay_forwarder {
     struct producer_id_wait producer_wait;
     uint64_t awaited_offset; /* behind the newest progress in the log; 0: unknown */
     uint64_t announced_ns;
+    uint64_t sent_ns;
     uint64_t paused_until_ns;
     uint64_t due_since_ns; /* since when records are due and no round has ended; 0: none is due */
+    int64_t doubted_ms; /* the latest time that it may be, while the clocks are far apart; else 0 */
     bool is_stalled;
     uint64_t counted; /* the share in the gauge of waiting records */
 };
@@ -202,21 +205,28 @@ static void cancel_appends(struct delay_forwarder *forwarder)
 static void send_batches(struct delay_forwarder *forwarder, int64_t time_ms)
 {
     const struct delay_route *route = &forwarder->schedule.progress.route;
+    const struct cluster_topic *target =
+        cluster_topic_find_id(forwarder->shard->metadata, &route->target_id);
+    forwarder->refusal = target != NULL ? WIRE_ERROR_NONE : WIRE_ERROR_UNKNOWN_TOPIC_ID;
+    forwarder->sent_ns = now_ns(forwarder);
+    if (target == NULL) {
+        return;
+    }
+    const struct delay_sending sending = {&forwarder->partition->spec, route, &target->rules,
+                                          time_ms};
     struct append append = {.topic_id = route->target_id,
                             .writer = TOPIC_WRITER_DELAY,
                             .has_producer = true,
                             .producer = {route->producer_id, route->producer_epoch},
                             .done = appended};
-    while ((append.batch = delay_round_take_batch(&forwarder->round, &forwarder->partition->spec,
-                                                  route, time_ms, &append.partition)) != NULL) {
+    while ((append.batch =
+                delay_round_take_batch(&forwarder->round, &sending, &append.partition)) != NULL) {
         struct delay_append *own = memory_allocate(sizeof *own);
         *own = (struct delay_append){.append = append, .forwarder = forwarder};
         list_node_init(&own->node);
         list_append(&forwarder->appends, &own->node);
         append_start(forwarder->shard, &own->append);
     }
-    delay_round_clear(&forwarder->round);
-    forwarder->refusal = WIRE_ERROR_NONE;
 }
 
 /* ---- The phases: each returns the time until it needs the next turn ---- */
@@ -318,6 +328,9 @@ static uint64_t announce(struct delay_forwarder *forwarder, struct time_range ti
     progress.route.newest_group_id =
         (int64_t)target->partitions[target->partition_count - 1].raft_group_id;
     progress.route.producer_epoch++;
+    progress.route.spreads =
+        cluster_feature_level(forwarder->shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
+        CLUSTER_LEVEL_SHARE_LOCKS;
     if (!propose(forwarder, &progress, time.latest_ms)) {
         return RETRY_NS;
     }
@@ -342,12 +355,20 @@ static uint64_t send_round(struct delay_forwarder *forwarder, struct time_range 
         return RETRY_NS;
     }
     send_batches(forwarder, time.latest_ms);
+    delay_round_clear(&forwarder->round);
     forwarder->phase = PHASE_SENT;
     return 0;
 }
 
-/* A new announcement may repeat records, so only a deleted target or a producer that the target
- * rejects leads to one. */
+static bool has_other_target(const struct delay_forwarder *forwarder)
+{
+    const struct cluster_topic *target = target_of(forwarder);
+    return target != NULL &&
+           !uuid_equal(&target->id, &forwarder->schedule.progress.route.target_id);
+}
+
+/* A new announcement may repeat records, so only a deleted or replaced target, or a producer that
+ * the target rejects, leads to one. */
 static uint64_t recover(struct delay_forwarder *forwarder)
 {
     enum wire_error refusal = forwarder->refusal;
@@ -358,8 +379,8 @@ static uint64_t recover(struct delay_forwarder *forwarder)
     if (is_rejected) {
         forwarder->schedule.progress.route.producer_id = -1;
     }
-    forwarder->phase =
-        is_rejected || refusal == WIRE_ERROR_UNKNOWN_TOPIC_ID ? PHASE_PLANNED : PHASE_ANNOUNCED;
+    bool is_gone = refusal == WIRE_ERROR_UNKNOWN_TOPIC_ID || has_other_target(forwarder);
+    forwarder->phase = is_rejected || is_gone ? PHASE_PLANNED : PHASE_ANNOUNCED;
     forwarder->paused_until_ns = now_ns(forwarder) + LOOK_NS;
     return LOOK_NS;
 }
@@ -370,7 +391,8 @@ static uint64_t finish(struct delay_forwarder *forwarder)
         return recover(forwarder);
     }
     if (!list_is_empty(&forwarder->appends)) {
-        return LOOK_NS;
+        bool is_overdue = now_ns(forwarder) - forwarder->sent_ns >= OBSTACLE_NS;
+        return is_overdue && has_other_target(forwarder) ? recover(forwarder) : LOOK_NS;
     }
     counter_add(&forwarder->shard->stats.delay.forwarded, forwarder->schedule.round.count);
     delay_schedule_end_round(&forwarder->schedule);
@@ -392,20 +414,29 @@ static enum wire_error answer_of_target(struct delay_forwarder *forwarder)
 
 static enum delay_obstacle obstacle_of(struct delay_forwarder *forwarder)
 {
+    const struct cluster_topic *target = target_of(forwarder);
     enum wire_error answer = answer_of_target(forwarder);
     if (forwarder->is_unreadable) {
         return DELAY_OBSTACLE_UNREADABLE;
     }
-    if (forwarder->phase == PHASE_PLANNED && target_of(forwarder) == NULL) {
+    if (target == NULL) {
         return DELAY_OBSTACLE_TARGET_MISSING;
     }
-    if (forwarder->schedule.progress.route.producer_id < 0) {
+    if (forwarder->doubted_ms > 0 && (forwarder->phase == PHASE_IDLE || target->rules.delays)) {
+        return DELAY_OBSTACLE_CLOCKS;
+    }
+    if (target->rules.is_mirror || target->is_internal) {
+        return DELAY_OBSTACLE_TARGET_READ_ONLY;
+    }
+    if (forwarder->schedule.progress.route.producer_id < 0 ||
+        list_is_linked(&forwarder->producer_wait.node)) {
         return DELAY_OBSTACLE_NO_PRODUCER_ID;
     }
-    return answer == WIRE_ERROR_NONE                      ? DELAY_OBSTACLE_PROGRESS_NOT_STORED
-           : answer == WIRE_ERROR_INVALID_TOPIC_EXCEPTION ? DELAY_OBSTACLE_TARGET_READ_ONLY
-           : wire_error_is_retriable(answer)              ? DELAY_OBSTACLE_TARGET_UNAVAILABLE
-                                                          : DELAY_OBSTACLE_TARGET_REFUSES;
+    return answer == WIRE_ERROR_NONE                  ? DELAY_OBSTACLE_PROGRESS_NOT_STORED
+           : answer == DELAY_ERROR_FULL               ? DELAY_OBSTACLE_TARGET_FULL
+           : answer == WIRE_ERROR_KAFKA_STORAGE_ERROR ? DELAY_OBSTACLE_TARGET_DISK
+           : wire_error_is_retriable(answer)          ? DELAY_OBSTACLE_TARGET_UNAVAILABLE
+                                                      : DELAY_OBSTACLE_TARGET_REFUSES;
 }
 
 static bool has_stood_for(const struct delay_forwarder *forwarder, uint64_t duration_ns)
@@ -447,13 +478,17 @@ static void set_gauges(struct delay_forwarder *forwarder, uint64_t count, bool i
 static void report(struct delay_forwarder *forwarder)
 {
     const struct delay_schedule *schedule = &forwarder->schedule;
-    if (schedule->progress.is_open && forwarder->due_since_ns == 0) {
+    bool has_work = (schedule->progress.is_open && delay_schedule_is_loaded(schedule)) ||
+                    forwarder->is_unreadable ||
+                    delay_schedule_next_ms(schedule) < forwarder->doubted_ms;
+    if (!has_work) {
+        forwarder->due_since_ns = 0;
+    } else if (forwarder->due_since_ns == 0) {
         forwarder->due_since_ns = now_ns(forwarder);
     }
     bool is_stalled = has_stood_for(forwarder, STALL_NS);
     if (is_stalled && !forwarder->is_stalled) {
-        trace_warn("partition %s-%" PRIu32 " cannot forward its delayed records (%s); they wait "
-                   "until the topic in delay.target takes them",
+        trace_warn("partition %s-%" PRIu32 " cannot forward its delayed records because %s",
                    forwarder->partition->spec.topic, forwarder->partition->spec.partition,
                    delay_obstacle_text(obstacle_of(forwarder)));
     }
@@ -491,6 +526,9 @@ static void take_turn(struct io_timer *timer)
         partition->state == PARTITION_RUNNING && !shard->is_closing &&
         replica_group_is_running(shard->replicas, partition->spec.raft_group_id) &&
         cluster_time(shard, &time)) {
+        forwarder->doubted_ms =
+            time.latest_ms - time.earliest_ms > DELAY_DOUBT_MS_MAX ? time.latest_ms : 0;
+        time.earliest_ms += shard->age_lead_ms; /* an injected fault */
         pause_ns = work(forwarder, time);
     }
     report(forwarder);

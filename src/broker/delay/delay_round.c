@@ -8,9 +8,12 @@
 #include "broker/delay/delay_round.h"
 
 #include "base/assert.h"
+#include "base/big_endian.h"
 #include "base/memory.h"
 #include "base/murmur2.h"
 #include "broker/partition/partition.h"
+#include "cluster/topic_rules.h"
+#include "delay/headers.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,9 +28,10 @@
 
 struct delay_copy {
     struct delay_entry entry;
-    int32_t partition; /* of the target */
-    bool is_found;     /* false for a record that DeleteRecords has taken away */
-    size_t position;   /* of key, value and headers in the round's bytes */
+    int32_t partition;   /* of the target */
+    bool is_found;       /* false for a record that DeleteRecords has taken away */
+    uint8_t compression; /* of its stored batch */
+    size_t position;     /* of key, value and headers in the round's bytes */
     int32_t key_length;
     int32_t value_length;
     int32_t headers_length;
@@ -94,6 +98,7 @@ static void visit(struct record_read *read, const struct wire_batch *batch,
     struct delay_copy *copy = &reader->round->copies[reader->wanted++];
     *copy = (struct delay_copy){.entry = copy->entry,
                                 .is_found = true,
+                                .compression = (uint8_t)wire_batch_compression(batch),
                                 .position = wire_writer_length(bytes),
                                 .key_length = record->key.length,
                                 .value_length = record->value.length,
@@ -199,18 +204,32 @@ static struct wire_record record_of(const struct delay_round *round, const struc
         .header_count = copy->header_count};
 }
 
-/* Records without a key fill one partition in each round, as a producer fills one batch. */
+/* Gives each run of offsets to all partitions in turn.  A hash chooses the first of them, because
+ * markers and progress take offsets at regular distances.  No other record has an influence, so a
+ * repeated round chooses the same after DeleteRecords. */
+static int32_t keyless_partition(const struct partition_spec *source,
+                                 const struct delay_route *route, int64_t offset)
+{
+    int64_t turn = route->producer_epoch;
+    if (route->spreads) {
+        uint8_t run[8];
+        big_endian_put(run, (uint64_t)(offset / route->partition_count), sizeof run);
+        turn = offset % route->partition_count +
+               murmur2_partition(run, sizeof run, route->partition_count);
+    }
+    return (int32_t)((source->partition + turn) % route->partition_count);
+}
+
 static void choose_partitions(struct delay_round *round, const struct partition_spec *source,
                               const struct delay_route *route)
 {
-    uint32_t turn = source->partition + (uint32_t)route->producer_epoch;
     size_t count = 0;
     for (size_t i = 0; i < round->count; i++) {
         struct delay_copy copy = round->copies[i];
         struct wire_bytes key = record_of(round, &copy).key;
         copy.partition = key.length >= 0 ? murmur2_partition(key.data, (size_t)key.length,
                                                              route->partition_count)
-                                         : (int32_t)(turn % (uint32_t)route->partition_count);
+                                         : keyless_partition(source, route, copy.entry.offset);
         round->copies[count] = copy;
         count += copy.is_found;
     }
@@ -218,30 +237,44 @@ static void choose_partitions(struct delay_round *round, const struct partition_
     qsort(round->copies, count, sizeof *round->copies, by_partition_and_time);
 }
 
-struct buf *delay_round_take_batch(struct delay_round *round, const struct partition_spec *source,
-                                   const struct delay_route *route, int64_t timestamp_ms,
+static void add_record(struct wire_batch_writer *writer, const struct wire_record *record,
+                       const struct partition_spec *source, int64_t offset)
+{
+    char origin[ORIGIN_BYTES_MAX];
+    int length = snprintf(origin, sizeof origin, "%s-%" PRIu32 "@%" PRId64, source->topic,
+                          source->partition, offset);
+    const struct wire_header header = {
+        {(const uint8_t *)DELAY_HEADER_ORIGIN, sizeof DELAY_HEADER_ORIGIN - 1},
+        {(const uint8_t *)origin, length}};
+    wire_batch_writer_add_record(writer, record, &header, 1);
+}
+
+struct buf *delay_round_take_batch(struct delay_round *round, const struct delay_sending *sending,
                                    int32_t *partition)
 {
     if (round->sent == 0) {
-        choose_partitions(round, source, route);
+        choose_partitions(round, sending->source, sending->route);
     }
     if (round->sent == round->count) {
         return NULL;
     }
     *partition = round->copies[round->sent].partition;
+    int compression = WIRE_COMPRESSION_NONE;
     struct wire_batch_writer writer;
-    wire_batch_writer_begin(&writer, timestamp_ms);
+    struct wire_writer headers;
+    wire_batch_writer_begin(&writer, sending->timestamp_ms);
+    wire_writer_init(&headers, 256);
     for (; round->sent < round->count && round->copies[round->sent].partition == *partition;
          round->sent++) {
         const struct delay_copy *copy = &round->copies[round->sent];
-        char origin[ORIGIN_BYTES_MAX];
-        int length = snprintf(origin, sizeof origin, "%s-%" PRIu32 "@%" PRId64, source->topic,
-                              source->partition, copy->entry.offset);
-        const struct wire_header header = {
-            {(const uint8_t *)DELAY_HEADER_ORIGIN, sizeof DELAY_HEADER_ORIGIN - 1},
-            {(const uint8_t *)origin, length}};
-        const struct wire_record record = record_of(round, copy);
-        wire_batch_writer_add_record(&writer, &record, &header, 1);
+        struct wire_record record = record_of(round, copy);
+        if (sending->route->spreads) { /* mixed builds must show consumers the same headers */
+            delay_headers_spend(&record, sending->target->delays, &headers);
+        }
+        add_record(&writer, &record, sending->source, copy->entry.offset);
+        compression = compression != WIRE_COMPRESSION_NONE ? compression : copy->compression;
     }
-    return wire_batch_writer_finish(&writer);
+    wire_writer_free(&headers);
+    compression = sending->target->compression >= 0 ? sending->target->compression : compression;
+    return wire_batch_writer_compress(&writer, (enum wire_compression)compression);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * delay_round.h -- collects the records of a round from the log, and makes one batch of them for
- * each partition of the target.  The same records and route always give the same batches.
+ * each partition of the target.  The same records and route always put the same records into each.
  *
  * Locality: the shard of the partition.
  *
@@ -14,6 +14,7 @@
 #include "delay/schedule.h"
 
 struct partition_spec;
+struct topic_rules;
 
 /* All zero when empty. */
 struct delay_round {
@@ -39,9 +40,15 @@ void delay_round_clear(struct delay_round *round);
 bool delay_round_read(struct delay_round *round, const struct partition *partition,
                       uint64_t start_offset);
 
+struct delay_sending {
+    const struct partition_spec *source;
+    const struct delay_route *route;
+    const struct topic_rules *target;
+    int64_t timestamp_ms;
+};
+
 /* Returns the next batch and its partition of the target; NULL: none is left. */
-struct buf *delay_round_take_batch(struct delay_round *round, const struct partition_spec *source,
-                                   const struct delay_route *route, int64_t timestamp_ms,
+struct buf *delay_round_take_batch(struct delay_round *round, const struct delay_sending *sending,
                                    int32_t *partition);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * delay_status.h -- what waits in a partition of a delay topic, for reports.
+ * delay_status.h -- the waiting records in a partition of a delay topic, for reports.
  *
  * Locality: the shard of the partition.
  */

@@ -8,17 +8,17 @@
 #include "broker/delay/partition_delay.h"
 
 #include "base/trace.h"
+#include "broker/delay/delay_status.h"
 #include "broker/peer/cluster_time.h"
 #include "broker/state/broker_shard.h"
-#include "delay/due.h"
+#include "delay/headers.h"
 
 #include <string.h>
 
 /* Limits for decompressing on the event loop: one batch, and all of a request. */
 #define BATCH_BYTES_MAX (16u * 1024 * 1024)
 #define REQUEST_BYTES_MAX (64u * 1024 * 1024)
-/* With clocks further apart, a stamp would be a guess. */
-#define DOUBT_MS_MAX 60000
+#define COMPRESSION_COST 4 /* of a byte, in decompressed bytes */
 
 /* ---- Admission ---- */
 
@@ -31,13 +31,44 @@ static uint64_t waiting_on_broker(const struct broker_shard *shard)
     return count;
 }
 
+/* Due records of a chain may be what fills the broker, so they get as much room again.  Beyond this
+ * they wait only for a partition that has records itself.  A chain has no loop, so all drain. */
+static bool has_room(const struct partition *partition, enum topic_writer writer)
+{
+    uint64_t count = waiting_on_broker(partition->shard);
+    uint64_t count_max = partition->shard->config->delayed_records_max;
+    struct delay_status status;
+    if (writer != TOPIC_WRITER_DELAY) {
+        return count < count_max;
+    }
+    return count / 2 < count_max ||
+           (delay_status_of(partition, &status) && status.is_complete && status.waiting_count == 0);
+}
+
+struct findings {
+    bool has_printed_times;
+    uint64_t near_miss_count;
+    const char *near_miss; /* the last one */
+};
+
+static void add_finding(struct findings *findings, struct delay_normalized normalized)
+{
+    findings->has_printed_times |= normalized.has_changed;
+    if (normalized.near_miss != NULL) {
+        findings->near_miss_count++;
+        findings->near_miss = normalized.near_miss;
+    }
+}
+
 static enum wire_error check_records(const struct partition *partition, struct produce_item *item,
-                                     const char **message)
+                                     struct findings *findings, const char **message)
 {
     const struct cluster_delay_limits limits =
         cluster_delay_limits(partition->shard->metadata, &partition->spec.topic_id);
     enum wire_error error = WIRE_ERROR_INVALID_RECORD;
     struct wire_record record;
+    struct wire_writer headers;
+    wire_writer_init(&headers, 256);
     struct wire_record_reader *reader = wire_record_reader_open(&item->batch, BATCH_BYTES_MAX);
     while (*message == NULL && wire_record_reader_next(reader, &record)) {
         int64_t due_ms;
@@ -47,6 +78,7 @@ static enum wire_error check_records(const struct partition *partition, struct p
         } else if (limits.needs_key && record.key.length < 0) {
             *message = "A topic behind delay.target is compacted, so every record needs a key.";
         } else {
+            add_finding(findings, delay_headers_normalize(&record, item->append_time_ms, &headers));
             *message = delay_record_due(&item->batch, &record, &due_ms);
         }
     }
@@ -58,21 +90,71 @@ static enum wire_error check_records(const struct partition *partition, struct p
     container_of(item->head.part, struct produce_part, part)->delayed_bytes +=
         wire_record_reader_bytes(reader);
     wire_record_reader_close(reader);
+    wire_writer_free(&headers);
     return *message != NULL ? error : WIRE_ERROR_NONE;
 }
 
-/* librdkafka shows its user only the error's name, and not the message of the response. */
-static void log_refusal(const struct partition *partition, const char *message)
+/* Writes a checked batch anew, with its times in the stored forms. */
+static void normalize(struct produce_item *item)
+{
+    struct wire_batch_writer writer;
+    struct wire_record record;
+    struct wire_writer headers;
+    struct wire_record_reader *reader = wire_record_reader_open(&item->batch, BATCH_BYTES_MAX);
+    wire_writer_init(&headers, 256);
+    wire_batch_writer_begin_like(&writer, &item->batch);
+    while (wire_record_reader_next(reader, &record)) {
+        (void)delay_headers_normalize(&record, item->append_time_ms, &headers);
+        wire_batch_writer_add_record(&writer, &record, NULL, 0);
+    }
+    wire_record_reader_close(reader);
+    wire_writer_free(&headers);
+    enum wire_compression codec = (enum wire_compression)wire_batch_compression(&item->batch);
+    if (codec != WIRE_COMPRESSION_NONE) {
+        container_of(item->head.part, struct produce_part, part)->delayed_bytes +=
+            COMPRESSION_COST * wire_writer_length(&writer.writer);
+    }
+    produce_item_replace_batch(item, wire_batch_writer_compress(&writer, codec));
+}
+
+static bool may_log(const struct partition *partition, const char *message)
 {
     struct broker_shard *shard = partition->shard;
     const char *topic = partition->spec.topic;
     uint64_t source = line_limit_source(line_limit_source(LINE_LIMIT_SOURCE, topic, strlen(topic)),
                                         message, strlen(message));
     uint64_t suppressed = 0;
-    if (line_limit_allows_source(&shard->delay_lines, io_now_ns(shard->loop), source,
-                                 &suppressed)) {
-        trace_warn("delay topic %s has refused a batch: %s", topic, message);
+    return line_limit_allows_source(&shard->delay_lines, io_now_ns(shard->loop), source,
+                                    &suppressed);
+}
+
+/* librdkafka shows its user only the error's name, and not the message of the response. */
+static void log_refusal(const struct partition *partition, const char *message)
+{
+    if (may_log(partition, message)) {
+        trace_warn("delay topic %s has refused a batch: %s", partition->spec.topic, message);
     }
+}
+
+static enum wire_error take_records(struct partition *partition, struct produce_item *item,
+                                    const char **message)
+{
+    struct findings findings = {0};
+    enum wire_error error = check_records(partition, item, &findings, message);
+    if (error != WIRE_ERROR_NONE) {
+        log_refusal(partition, *message);
+        return error;
+    }
+    item->has_valid_delays = true;
+    counter_add(&partition->shard->stats.delay.near_misses, findings.near_miss_count);
+    if (findings.near_miss != NULL && may_log(partition, findings.near_miss)) {
+        trace_warn("delay topic %s has accepted a doubtful record: %s", partition->spec.topic,
+                   findings.near_miss);
+    }
+    if (findings.has_printed_times) {
+        normalize(item);
+    }
+    return WIRE_ERROR_NONE;
 }
 
 /* Stamps the batch with its times (delay/due.h), and checks its records. */
@@ -83,17 +165,18 @@ static enum wire_error stamp(struct partition *partition, struct produce_item *i
     bool is_checked = topic_check_binds(TOPIC_CHECK_DELAY, produce_item_writer(item));
     struct time_range time;
     bool is_known = cluster_time(shard, &time);
-    if (!is_known || time.latest_ms - time.earliest_ms > DOUBT_MS_MAX) {
+    if (!is_known || time.latest_ms - time.earliest_ms > DELAY_DOUBT_MS_MAX) {
         *message = "The brokers do not agree on the time yet: compare their clocks.";
         if (is_known) {
             log_refusal(partition, *message);
         }
         return WIRE_ERROR_NOT_ENOUGH_REPLICAS;
     }
-    if (waiting_on_broker(shard) >= shard->config->delayed_records_max) {
+    if (!has_room(partition, produce_item_writer(item))) {
         counter_add(&shard->stats.delay.refused, 1);
         *message = "As many delayed records wait on the leader as delayed_records_max allows.";
-        return is_checked ? WIRE_ERROR_POLICY_VIOLATION : WIRE_ERROR_NOT_ENOUGH_REPLICAS;
+        log_refusal(partition, *message);
+        return is_checked ? WIRE_ERROR_POLICY_VIOLATION : DELAY_ERROR_FULL;
     }
     int64_t stamp_ms = delay_next_stamp(delay_of(partition)->stamp_ms, time.latest_ms);
     item->append_time_ms = delay_of(partition)->stamp_ms = stamp_ms;
@@ -108,12 +191,7 @@ static enum wire_error stamp(struct partition *partition, struct produce_item *i
         *message = "The request has too much compressed data for delay topics.";
         return WIRE_ERROR_NOT_ENOUGH_REPLICAS;
     }
-    enum wire_error error = check_records(partition, item, message);
-    item->has_valid_delays = error == WIRE_ERROR_NONE;
-    if (error != WIRE_ERROR_NONE) {
-        log_refusal(partition, *message);
-    }
-    return error;
+    return take_records(partition, item, message);
 }
 
 static bool admit(struct partition *partition, struct produce_item *item, enum wire_error *error,

@@ -13,6 +13,11 @@
 #include "broker/partition/partition_state.h"
 #include "delay/progress.h"
 
+/* With clocks further apart, a stamp would be a guess. */
+#define DELAY_DOUBT_MS_MAX 60000
+/* The answer to a broker's own batch at delayed_records_max.  The appender retries it. */
+#define DELAY_ERROR_FULL WIRE_ERROR_THROTTLING_QUOTA_EXCEEDED
+
 extern const struct partition_feature delay_feature;
 
 struct partition_delay {

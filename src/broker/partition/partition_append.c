@@ -80,6 +80,18 @@ static void leave_list(struct produce_item *item)
     }
 }
 
+void produce_item_replace_batch(struct produce_item *item, struct buf *batch)
+{
+    if (item->holder != NULL) {
+        item->holder->held_bytes -= item->batch.total_bytes;
+        item->holder->held_bytes += batch->length_bytes;
+    }
+    buf_release(item->recompressed);
+    item->recompressed = batch;
+    item->data = batch->data;
+    (void)wire_batch_read(&item->batch, batch->data, batch->length_bytes);
+}
+
 /* ---- Completion ---- */
 
 static bool lacks_memory_for_producer(const struct partition *partition,
@@ -211,7 +223,8 @@ static enum wire_error check(const struct partition *partition, struct produce_i
         return WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
     enum topic_writer writer = request_of(item)->writer;
-    if (topic_check_binds(TOPIC_CHECK_SIZE, writer) &&
+    /* A delay topic may have enlarged a batch that has passed this check before. */
+    if (topic_check_binds(TOPIC_CHECK_SIZE, writer) && !item->has_valid_delays &&
         item->batch.total_bytes > rules->message_bytes_max) {
         *message = "The batch is larger than max.message.bytes of the topic.";
         return WIRE_ERROR_MESSAGE_TOO_LARGE;

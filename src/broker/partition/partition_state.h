@@ -132,6 +132,8 @@ void partition_count_appended(struct partition *partition, const struct wire_bat
 /* Proposes a borrowed batch of a feature, past all checks.  Returns the offset behind the batch, or
  * 0 when the log takes none now. */
 uint64_t partition_propose_own(struct partition *partition, struct buf *batch);
+/* Lets a feature's admit() append other bytes for the same offsets.  Takes over the reference. */
+void produce_item_replace_batch(struct produce_item *item, struct buf *batch);
 /* Appends or refuses waiting batches, as far as possible now. */
 void partition_append_held(struct partition *partition);
 /* Forgets silent producers.  wall_ms: the time for deletions by age; 0: unknown. */

@@ -427,7 +427,8 @@ const struct tool_command command_fault_advance_clock = {
     .name = "advance-clock",
     .usage = "--by DURATION",
     .text = "Makes all data older, so that it expires.",
-    .details = "Sessions, timeouts and elections keep their own clock.",
+    .details =
+        "Delayed messages fall due too. Sessions, timeouts and elections keep their own clock.",
     .options = TOOL_OPTIONS({"--by", 0, "DURATION", "so much older, such as 8d"}),
     .examples = TOOL_EXAMPLES("flotilla fault advance-clock --by 8d"),
     .run = run_advance_clock,

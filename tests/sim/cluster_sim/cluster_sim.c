@@ -591,6 +591,12 @@ static bool end_pipeline(struct cluster_sim *sim)
     return run_until(sim, is_corrected ? DELAYED_NS : PIPELINE_NS, pipeline_has_ended);
 }
 
+static bool end_delays(struct cluster_sim *sim)
+{
+    sim_delayer_step_clocks(sim->delayer);
+    return run_until(sim, DELAYED_NS, delayed_have_arrived);
+}
+
 static bool settle_archive(struct cluster_sim *sim)
 {
     if (!run_until(sim, SETTLE_NS, clone_has_ended)) {
@@ -625,7 +631,7 @@ static bool make_progress(struct cluster_sim *sim)
     if (sim->mirrorer != NULL && !run_until(sim, DELAYED_NS, mirrors_are_read)) {
         return stuck(sim, "mirror-stuck: a mirror topic is not promoted and read");
     }
-    if (sim->delayer != NULL && !run_until(sim, DELAYED_NS, delayed_have_arrived)) {
+    if (sim->delayer != NULL && !end_delays(sim)) {
         return stuck(sim, "delayed-lost: an acknowledged record does not reach its target");
     }
     if (sim->registrar != NULL && !run_until(sim, READ_NS, schemas_are_read)) {

@@ -28,6 +28,9 @@
 #define TOPIC_DELAY_MS 1500
 #define HEADER_DELAY_MS_MAX 12000
 #define CLOCK_ERROR_MS 200 /* of the clocks that are right, with their drift */
+#define STEP_MS 2000
+#define STEP_KNOWN_MS 3000 /* until pings have told every broker of the step */
+#define STEP_LASTS_MS 4000
 
 enum { TARGET, SOURCE, TOPICS };
 static const char *const names[TOPICS] = {"due", "due.later"};
@@ -47,6 +50,9 @@ struct sim_delayer {
     struct client *client;
     struct io_timer timer;
     int64_t wall_lead_ms; /* of a right wall clock over the world's time */
+    int64_t step_ms;      /* by which all clocks are off now */
+    uint64_t stepped_ms;  /* true time of this step */
+    uint64_t sent_ms;     /* true time of the last Produce */
     uint32_t topics_made;
     uint32_t partition;   /* of the request under way */
     uint32_t first_sent;  /* the first record in that request */
@@ -127,6 +133,43 @@ static void make_topic(struct sim_delayer *delayer)
                 REQUEST_MS, created, delayer);
 }
 
+/* ---- A step of all clocks ---- */
+
+static void set_step(struct sim_delayer *delayer, int64_t step_ms)
+{
+    for (uint32_t host = 1; host <= delayer->sim->swarm.brokers; host++) {
+        sim_host_jump_wall(delayer->sim->hosts[host], step_ms - delayer->step_ms);
+    }
+    delayer->step_ms = step_ms;
+    delayer->stepped_ms = true_ms(delayer);
+}
+
+/* Most clocks must show the step.  A broker that stays down counts with its old time, and would
+ * make a majority with a clock that is behind. */
+void sim_delayer_step_clocks(struct sim_delayer *delayer)
+{
+    int64_t right_ms = (int64_t)true_ms(delayer) + delayer->wall_lead_ms;
+    if (sim_host_wall_ms(delayer->sim->hosts[1]) + CLOCK_ERROR_MS / 2 >= right_ms) {
+        set_step(delayer, ((int64_t)draw(delayer, 3) - 1) * STEP_MS);
+    }
+}
+
+static bool step_has_lasted(const struct sim_delayer *delayer, uint64_t until_ms, uint64_t span_ms)
+{
+    return delayer->step_ms != 0 && until_ms >= delayer->stepped_ms + span_ms;
+}
+
+static void judge_stamp(const struct sim_delayer *delayer, int64_t stamp_ms)
+{
+    int64_t later_ms = (int64_t)delayer->sent_ms + delayer->wall_lead_ms +
+                       (delayer->step_ms > 0 ? delayer->step_ms : 0);
+    if (step_has_lasted(delayer, delayer->sent_ms, STEP_KNOWN_MS) &&
+        stamp_ms + CLOCK_ERROR_MS < later_ms) {
+        sim_world_fail(delayer->sim->world, "delayed-stamp: record %u, early by %" PRId64 " ms",
+                       delayer->first_sent, later_ms - stamp_ms);
+    }
+}
+
 /* ---- Sending ---- */
 
 static void add_record(struct sim_delayer *delayer, struct wire_batch_writer *writer)
@@ -134,7 +177,8 @@ static void add_record(struct sim_delayer *delayer, struct wire_batch_writer *wr
     uint32_t number = delayer->record_count++;
     uint32_t value[VALUE_WORDS_MAX] = {number};
     uint32_t kind = draw(delayer, 4);
-    int64_t delay_ms = draw(delayer, draw(delayer, 2) == 0 ? HEADER_DELAY_MS_MAX : 300);
+    int64_t delay_ms =
+        draw(delayer, draw(delayer, 2) == 0 && delayer->step_ms == 0 ? HEADER_DELAY_MS_MAX : 300);
     int64_t due_ms = (int64_t)true_ms(delayer) + (kind == 0   ? TOPIC_DELAY_MS
                                                   : kind == 1 ? -delay_ms
                                                               : delay_ms);
@@ -143,6 +187,10 @@ static void add_record(struct sim_delayer *delayer, struct wire_batch_writer *wr
     int length = kind == 3
                      ? snprintf(text, sizeof text, "%" PRId64 "ms", delay_ms)
                      : snprintf(text, sizeof text, "%" PRId64, due_ms + delayer->wall_lead_ms);
+    if (kind == 3 && number % 2 == 0) { /* the leader rewrites such a batch */
+        length = snprintf(text, sizeof text, "PT%d.%03dS", (int)(delay_ms / 1000),
+                          (int)(delay_ms % 1000));
+    }
     delayer->records[number] = (struct delayed_record){.due_ms = due_ms > 0 ? (uint64_t)due_ms : 0,
                                                        .words = 1 + draw(delayer, VALUE_WORDS_MAX)};
     const struct wire_header header = {{(const uint8_t *)key, (int32_t)strlen(key)},
@@ -173,7 +221,9 @@ static void produced(void *context, enum client_result result, struct wire_curso
         delayer->records[i].is_acked = true;
         delayer->missing++;
     }
-    if (!is_acked) {
+    if (is_acked) {
+        judge_stamp(delayer, response.responses[0].partition_responses[0].log_append_time_ms);
+    } else {
         client_forget_leader(delayer->client, SOURCE, delayer->partition);
     }
     pause_a_little(delayer);
@@ -183,6 +233,7 @@ static void produce(struct sim_delayer *delayer, uint32_t leader)
 {
     struct wire_batch_writer batch;
     wire_batch_writer_begin(&batch, 1);
+    delayer->sent_ms = true_ms(delayer);
     delayer->first_sent = delayer->record_count;
     for (uint32_t left = 1 + draw(delayer, BATCH_RECORDS_MAX); left > 0; left--) {
         add_record(delayer, &batch);
@@ -307,8 +358,12 @@ static void step(struct io_timer *timer)
         make_topic(delayer);
         return;
     }
-    bool sends = delayer->sim->phase == CLUSTER_SIM_SAFETY && delayer->record_count < RECORDS_MAX &&
-                 draw(delayer, 3) == 0;
+    if (step_has_lasted(delayer, true_ms(delayer), STEP_LASTS_MS)) {
+        set_step(delayer, 0);
+    }
+    bool may_send = delayer->sim->phase == CLUSTER_SIM_SAFETY ||
+                    step_has_lasted(delayer, true_ms(delayer), STEP_KNOWN_MS);
+    bool sends = may_send && delayer->record_count < RECORDS_MAX && draw(delayer, 3) == 0;
     uint32_t topic = sends ? SOURCE : TARGET;
     delayer->partition = (sends ? draw(delayer, 2) : delayer->fetches++) % partition_counts[topic];
     uint32_t leader = client_leader(delayer->client, topic, delayer->partition);
@@ -358,7 +413,7 @@ bool sim_delayer_is_done(const struct sim_delayer *delayer)
             waiting += counter_read(&broker_shard_at(broker, i)->stats.delay.waiting);
         }
     }
-    return waiting == 0;
+    return waiting == 0 && delayer->step_ms == 0;
 }
 
 uint64_t sim_delayer_arrived(const struct sim_delayer *delayer)

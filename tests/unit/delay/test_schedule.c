@@ -208,6 +208,18 @@ static void only_a_valid_control_batch_is_a_progress(void **state)
     assert_int_equal(read.oldest_offset, 6);
 }
 
+static void the_progress_says_whether_its_round_spreads(void **state)
+{
+    (void)state;
+    for (int spreads = 0; spreads < 2; spreads++) {
+        const struct delay_progress written = {.route = {.newest_group_id = 7, .spreads = spreads}};
+        struct delay_progress read;
+        assert_true(is_progress(delay_progress_batch(&written, 0), 9, &read));
+        assert_int_equal(read.route.spreads, spreads);
+        assert_int_equal(read.route.newest_group_id, 7);
+    }
+}
+
 static void impossible_numbers_and_other_control_records_are_no_progress(void **state)
 {
     (void)state;
@@ -239,6 +251,7 @@ int main(void)
         cmocka_unit_test(every_record_leaves_once_and_never_early),
         cmocka_unit_test(a_million_records_take_sixteen_megabytes),
         cmocka_unit_test(only_a_valid_control_batch_is_a_progress),
+        cmocka_unit_test(the_progress_says_whether_its_round_spreads),
         cmocka_unit_test(impossible_numbers_and_other_control_records_are_no_progress),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
