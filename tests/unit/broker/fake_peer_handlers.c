@@ -58,6 +58,13 @@ NOT_RUN(api_sasl_handshake)
 NOT_RUN(api_sasl_authenticate)
 
 /* No other broker is connected. */
+const struct peer_profile *peer_link_profile(const struct peer_links *links, uint32_t broker_id)
+{
+    (void)links;
+    (void)broker_id;
+    return NULL;
+}
+
 bool peer_link_is_attached(const struct peer_links *links, uint32_t broker_id)
 {
     (void)links;
