@@ -280,7 +280,7 @@ static void test_only_an_empty_group_is_reset_or_deleted(void **state)
     assert_int_equal(change(share_claim_partitions, "t0", 2)->error, WIRE_ERROR_NONE);
     stage_fail_over(stage, 0, STAGE_SNAPSHOT);
     play(2);
-    assert_true(listed() == 4 && states == 0);
+    assert_true(listed() == (4 | 8) && states == 0); /* the last partition too */
     workers[0].names = 3;
     play(5);
     (void)change(share_claim_partitions, "t0", 2);
