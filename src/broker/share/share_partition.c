@@ -234,11 +234,10 @@ static void advance(struct share_partition *share)
     share_keys_supply(share);
     serve_fetches(share);
     dead_letters_write(share);
-    if (share->window.version != share->window.saved_version && share->store.record == NULL) {
-        share_store_start(share, SHARE_STORE_WRITE);
-    }
+    int64_t write_ms = share_store_write_changes(share);
     share_gauges_add_totals(share);
     int64_t next_ms = share_window_next_ms(&share->window);
+    next_ms = write_ms < next_ms ? write_ms : next_ms;
     if (next_ms == INT64_MAX) {
         io_timer_stop(share->shard->loop, &share->timer);
     } else {

@@ -83,6 +83,8 @@ struct share_partition {
         struct buf *record; /* key and value; NULL: no store is in flight */
         int32_t key_bytes;
         uint64_t version;
+        uint32_t expected_waits; /* for which the next write lingers */
+        int64_t linger_end_ms;
     } store;
     struct share_oldest {
         struct record_read read;
@@ -136,6 +138,8 @@ bool share_partition_await_save(struct share_partition *share, struct share_wait
 
 /* Replaces the store in flight, if there is one. */
 void share_store_start(struct share_partition *share, enum share_store_action action);
+/* Begins a write if one is due.  Returns the time at which to call again, or INT64_MAX. */
+int64_t share_store_write_changes(struct share_partition *share);
 void share_store_cancel(struct share_partition *share);
 
 /* ---- share_orders.c ---- */

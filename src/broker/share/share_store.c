@@ -15,6 +15,9 @@
 #include "broker/state/broker_shard.h"
 #include "cluster/internal_topic.h"
 
+#define LINGER_MS 2
+#define LINGER_PERCENT 75
+
 static struct share_partition *share_of(const struct leader_call *call)
 {
     return container_of(call, struct share_partition, store.call.call);
@@ -56,6 +59,39 @@ static void send_store(const struct leader_call *call, uint32_t broker_id)
                   (int32_t)store->record->length_bytes - store->key_bytes},
     };
     share_message_send(call->shard, broker_id, &message);
+}
+
+/* ---- Group commit ---- */
+
+static uint32_t count_waits(const struct share_partition *share)
+{
+    uint32_t count = 0;
+    list_for_each(&share->saves, node)
+    {
+        count++;
+    }
+    return count;
+}
+
+/* Quick workers come back right after their responses.  A write that began at once would miss them
+ * all, and each would wait for two. */
+static void expect_waits(struct share_partition *share)
+{
+    share->store.expected_waits = count_waits(share) * LINGER_PERCENT / 100;
+    share->store.linger_end_ms = (int64_t)(io_now_ns(share->shard->loop) / NS_PER_MS) + LINGER_MS;
+}
+
+int64_t share_store_write_changes(struct share_partition *share)
+{
+    const struct share_store *store = &share->store;
+    if (share->window.version == share->window.saved_version || store->record != NULL) {
+        return INT64_MAX;
+    }
+    if (share->window.now_ms < store->linger_end_ms && count_waits(share) < store->expected_waits) {
+        return store->linger_end_ms;
+    }
+    share_store_start(share, SHARE_STORE_WRITE);
+    return INT64_MAX;
 }
 
 /* ---- Its answer ---- */
@@ -115,6 +151,7 @@ static void answered(struct share_call *call, const struct tell_shares_request *
     } else if (action == SHARE_STORE_WRITE || load(share, answer->value)) {
         if (action == SHARE_STORE_WRITE) {
             share->window.saved_version = share->store.version;
+            expect_waits(share);
         }
         share_store_cancel(share);
         share_partition_mark_due(share);
