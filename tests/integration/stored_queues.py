@@ -1,7 +1,8 @@
 """Leaves a share group with configs, a member and half-finished work in a cluster, and delay topics with forwarded and
 waiting records. Checks that all of it is there."""
 from cluster import wait_for
-from share_consumer import ACCEPT, RELEASE, Queue, create_topic
+from levels import level_of
+from share_consumer import ACCEPT, REJECT, RELEASE, Queue, create_topic
 from transactional import GROUP, Brokers, succeed
 
 CONFIG = {"share_topic_partitions": 1, "group_share_session_timeout_ms": 600000}
@@ -25,6 +26,32 @@ def fill(cluster):
     worker = queue.worker()
     assert worker.take() == [(0, 3, 1)]
     succeed(worker.acknowledge((0, 3, [ACCEPT, RELEASE, ACCEPT, RELEASE])))
+    if level_of(cluster.brokers[1]) >= 12:
+        fill_locks(cluster, brokers)
+
+
+def fill_locks(cluster, brokers):
+    """Leaves retries in a checkpoint and behind it, a waiting dead letter, and the lock of a worker without a group."""
+    queue = Queue(brokers, "locks", share_retry_backoff_ms=3600000, share_record_lock_duration_ms=43200000,
+                  errors_deadletterqueue_topic_name="dlq.locks", share_ordering="none")
+    cluster.tool("topic", "configure", "locks", "retention.ms=-1")
+    queue.send(100)
+    cluster.holder = worker = queue.worker()  # its connection must last until the crash
+    worker.member = "bert"
+    assert worker.take() == [(0, 99, 1)]
+    succeed(worker.acknowledge((0, 49, RELEASE), (50, 96, ACCEPT)))
+    succeed(worker.acknowledge((97, 98, [RELEASE, REJECT])))
+
+
+def check_locks(cluster):
+    queue = Queue.existing(Brokers.of(cluster), "locks")
+    queue.configure(share_retry_backoff_ms=0)
+    other, holder = queue.worker(), queue.worker()
+    holder.member = "bert"
+    assert other.take() == [(0, 49, 2), (97, 97, 2)]
+    assert holder.take() == [(99, 99, 1)]
+    create_topic(queue.brokers, "dlq.locks", configs={"errors.deadletterqueue.group.enable": "true"})
+    wait_for(lambda: queue.brokers.end_offset("dlq.locks") == 1, "the dead letter")
 
 
 def check(cluster):

@@ -96,6 +96,13 @@ def test_a_stored_backup_comes_back_with_its_defaults(make_cluster):
     assert cluster.tool("consume", "in-logs.tiered", "--exit").stdout.splitlines() == stored_archive.TIERED_VALUES
 
 
+def test_a_stored_queue_keeps_its_locks_and_retries(make_cluster):
+    cluster = make_cluster(**stored_content.CONFIG, **stored_content.USERS, **stored_queues.CONFIG)
+    unpack(stored_archive.use_archive(cluster), RELEASED / "format12-locks.tar.xz").start()
+    stored_queues.check(cluster)
+    stored_queues.check_locks(cluster)
+
+
 def test_stored_commits_and_promoted_topics_keep_their_origins(make_cluster):
     cluster = stored_archive.use_archive(make_cluster(**stored_content.CONFIG, **stored_content.USERS))
     unpack(cluster, RELEASED / "format11-origins.tar.xz").start()

@@ -169,6 +169,17 @@ def test_queues_and_delay_topics_go_on_where_they_were(make_cluster, tmp_path):
     assert "delay.target" not in new.tool("topic", "describe", "copy").stdout
 
 
+def test_a_queue_comes_back_with_its_retries_and_counts(make_cluster, tmp_path):
+    old = make_cluster(archive_url=f"file://{tmp_path}/archive", **SMALL).start()
+    stored_queues.fill_locks(old, Brokers.of(old))
+    back_up(old)
+    destroy(old)
+    new = make_cluster(**SMALL).start()
+    restore(new, tmp_path / "archive")
+    described = json.loads(new.tool("queue", "describe", "locks", "-o", "json").stdout)
+    assert [described[name] for name in ("lag", "in_flight", "retrying", "dead_letters_waiting", "accepted")] == [53, 0, 51, 1, 47]
+
+
 def test_a_tiered_topic_comes_back_with_both_tiers(make_cluster, tmp_path):
     keys = {"archive_url": f"file://{tmp_path}/archive", "archive_memory_bytes": 1 << 20, "retention_check_ms": 100, **SMALL}
     old = make_cluster(**keys).start()
