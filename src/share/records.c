@@ -10,6 +10,8 @@
 #include "base/memory.h"
 #include "share/window_codec.h"
 
+#include <stdlib.h>
+
 #define KEY_VERSION 0
 #define CHECKPOINT_KEY_VERSION 10000
 #define VALUE_VERSION 0
@@ -161,6 +163,36 @@ bool share_state_decode(share_state *state, struct wire_bytes bytes, struct aren
            has_valid_batches(state);
 }
 
+static int compare_offsets(const void *left, const void *right)
+{
+    return (*(const int64_t *)left > *(const int64_t *)right) -
+           (*(const int64_t *)left < *(const int64_t *)right);
+}
+
+static bool has_distinct_offsets(const struct share_window *window)
+{
+    const struct share_ranges *ranges = &window->ranges;
+    int64_t *offsets = memory_allocate((size_t)window->deferred.count * sizeof *offsets);
+    size_t count = 0;
+    for (uint32_t i = 0; i < window->deferred.list_count; i++) {
+        const struct share_failures *records = &window->deferred.lists[i].records;
+        for (uint32_t j = records->first; j < records->end; j++) {
+            offsets[count++] = records->at[j].offset;
+        }
+    }
+    qsort(offsets, count, sizeof *offsets, compare_offsets);
+    bool are_distinct = true;
+    for (size_t i = 0, place = 0; are_distinct && i < count; i++) {
+        while (place < ranges->count && ranges->at[place].end_offset <= offsets[i]) {
+            place++;
+        }
+        are_distinct = (i == 0 || offsets[i - 1] < offsets[i]) &&
+                       (place == ranges->count || offsets[i] < ranges->at[place].first_offset);
+    }
+    memory_free(offsets);
+    return are_distinct;
+}
+
 bool share_state_starts_at(struct wire_bytes bytes, int64_t start_offset)
 {
     struct arena arena;
@@ -169,7 +201,8 @@ bool share_state_starts_at(struct wire_bytes bytes, int64_t start_offset)
     struct share_window window = {0};
     bool is_valid = share_state_decode(&state, bytes, &arena) &&
                     state.start_offset == start_offset &&
-                    (start_offset < 0 || share_state_restore(&state, &window));
+                    (start_offset < 0 ||
+                     (share_state_restore(&state, &window) && has_distinct_offsets(&window)));
     share_window_free(&window);
     arena_free(&arena);
     return is_valid;

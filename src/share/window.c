@@ -152,6 +152,9 @@ static bool fail(struct share_window *window, struct share_range *range, bool is
 static bool expire(struct share_window *window, struct share_range *range, void *context)
 {
     (void)context;
+    if (range->state == SHARE_AVAILABLE) { /* the back-off may have been lowered */
+        range->due_ms = lower(range->due_ms, backoff_end_ms(window, range->delivery_count));
+    }
     if (range->state != SHARE_ACQUIRED || range->due_ms > window->now_ms) {
         return true;
     }
@@ -162,7 +165,11 @@ static bool expire(struct share_window *window, struct share_range *range, void 
 void share_window_set_time(struct share_window *window, int64_t now_ms)
 {
     window->now_ms = now_ms;
-    if (now_ms >= window->due_ms || window->order.is_marked != window->rules.orders_keys) {
+    if (now_ms >= window->due_ms || window->order.is_marked != window->rules.orders_keys ||
+        window->backoff_ms != window->rules.backoff_ms ||
+        window->backoff_max_ms != window->rules.backoff_max_ms) {
+        window->backoff_ms = window->rules.backoff_ms;
+        window->backoff_max_ms = window->rules.backoff_max_ms;
         window_rewrite(window, WINDOW_EVERYTHING, expire, NULL);
     }
     window_defer_and_recall(window);
@@ -325,10 +332,18 @@ static struct share_range fresh_range(const struct share_window *window, int64_t
     struct share_range fresh = {.first_offset = window->end_offset, .end_offset = end_offset};
     if (window->rules.orders_keys) {
         fresh.end_offset = lower(end_offset, window->order.empty_end_offset);
-        fresh.key = SHARE_KEY_NONE;
+        fresh.key = SHARE_KEY_NO_RECORD;
         fresh.is_next = true;
     }
     return fresh;
+}
+
+/* Isolated retries take a fetch each.  Where they can wait outside the window, new records get
+ * every second fetch. */
+static bool is_turn_of(const struct share_window *window, const struct share_range *fresh)
+{
+    return window->was_isolated && window->deferred.count > 0 && length_of(fresh) > 0 &&
+           share_window_room(window) > 0;
 }
 
 struct share_span share_window_offer(const struct share_window *window, uint64_t member,
@@ -336,7 +351,8 @@ struct share_span share_window_offer(const struct share_window *window, uint64_t
 {
     const struct share_range fresh = fresh_range(window, visible_end);
     struct share_span span = {0};
-    for (uint32_t i = 0; i <= window->ranges.count && records_max > 0; i++) {
+    for (uint32_t i = is_turn_of(window, &fresh) ? window->ranges.count : 0;
+         i <= window->ranges.count && records_max > 0; i++) {
         bool is_fresh = i == window->ranges.count;
         const struct share_range *next = is_fresh ? &fresh : &window->ranges.at[i];
         if (!may_acquire(window, next, member)) {
@@ -386,6 +402,7 @@ static void lock(struct share_window *window, struct share_claim *claim, struct 
     window->totals.redelivered += range->delivery_count > 0 ? length_of(range) : 0;
     claim->records_left -= length_of(range);
     window->version += window->rules.stores_locks;
+    window->was_isolated = claim->is_closed;
     range->delivery_count = (int16_t)lower(failed_attempts(range) + 1, INT16_MAX);
     range->state = SHARE_ACQUIRED;
     range->member = claim->holder.member;
@@ -397,6 +414,9 @@ static void lock(struct share_window *window, struct share_claim *claim, struct 
 static bool acquire(struct share_window *window, struct share_range *range, void *context)
 {
     struct share_claim *claim = context;
+    if (range->key == SHARE_KEY_NO_RECORD && range->state == SHARE_AVAILABLE) {
+        return finish(window, length_of(range), SHARE_DROPPED_COMPACTION);
+    }
     if (is_satisfied(claim) || !may_acquire(window, range, claim->holder.member)) {
         return true;
     }
@@ -417,6 +437,11 @@ void share_window_acquire(struct share_window *window, struct share_claim *claim
         window_rewrite(window, batches, acquire, claim);
     }
     struct share_range fresh = fresh_range(window, batches.end_offset);
+    if (fresh.key == SHARE_KEY_NO_RECORD && batches.first_offset <= window->end_offset) {
+        share_window_skip(window, (struct share_span){fresh.first_offset, fresh.end_offset},
+                          SHARE_DROPPED_COMPACTION);
+        return;
+    }
     if (is_satisfied(claim) || batches.first_offset > window->end_offset ||
         length_of(&fresh) <= 0 || share_window_room(window) <= 0) {
         return;

@@ -47,7 +47,7 @@ struct share_rules {
 
 enum share_record_state { SHARE_AVAILABLE, SHARE_ACQUIRED, SHARE_ARCHIVING };
 
-enum { SHARE_KEY_UNREAD, SHARE_KEY_NONE, SHARE_KEY_HASH_MIN };
+enum { SHARE_KEY_UNREAD, SHARE_KEY_NO_RECORD, SHARE_KEY_NONE, SHARE_KEY_HASH_MIN };
 
 struct share_range {
     int64_t first_offset;
@@ -96,7 +96,10 @@ struct share_window {
     uint64_t version;
     int64_t end_offset; /* the first record that was never delivered */
     int64_t now_ms;
-    int64_t due_ms; /* the next end of a lock or a back-off; INT64_MAX: none */
+    int64_t due_ms;     /* the next end of a lock or a back-off; INT64_MAX: none */
+    int32_t backoff_ms; /* of the rules, when the ranges last followed them; as is the next */
+    int32_t backoff_max_ms;
+    bool was_isolated; /* the last acquisition */
     struct share_ranges ranges;
     struct share_ranges spare;
     struct share_counts counts; /* of the ranges */
@@ -186,9 +189,10 @@ struct share_record_key {
 
 /* Returns the offset from which the window needs keys, or -1. */
 int64_t share_window_keys_wanted(const struct share_window *window, int64_t visible_end);
-/* Takes the keys of all records in a span that begins at that offset, in ascending order. */
+/* Takes the keys of all records in a span that begins at that offset, in ascending order.
+ * is_whole: the other offsets have no record. */
 void share_window_set_keys(struct share_window *window, struct share_span span,
-                           const struct share_record_key *keys, uint32_t count);
+                           const struct share_record_key *keys, uint32_t count, bool is_whole);
 
 /* ---- Acknowledging ---- */
 

@@ -78,6 +78,7 @@ static bool defer(struct share_window *window, struct share_range *range, void *
 
 struct recalled {
     int64_t offset;
+    int64_t due_ms;
     struct share_deferred_kind kind;
 };
 
@@ -88,14 +89,16 @@ static int by_offset(const void *left, const void *right)
     return (one > other) - (one < other);
 }
 
-/* Takes the records that have been due longest, and returns their number. */
+/* Takes the records that have been due longest, and returns their number.  The order of keys needs
+ * all retries in the window. */
 static int64_t take_due(struct share_window *window, bool is_archiving, int64_t count_max,
                         struct recalled *taken)
 {
     int64_t count = 0;
     for (; count < count_max; count++) {
         struct share_deferred_list *first = NULL;
-        int64_t first_ms = window->now_ms + 1;
+        int64_t first_ms =
+            window->rules.orders_keys && !is_archiving ? INT64_MAX : window->now_ms + 1;
         for (uint32_t i = 0; i < window->deferred.list_count; i++) {
             struct share_deferred_list *list = &window->deferred.lists[i];
             if (list->kind.is_archiving == is_archiving && due_ms_of(window, list) < first_ms) {
@@ -107,17 +110,18 @@ static int64_t take_due(struct share_window *window, bool is_archiving, int64_t 
             break;
         }
         taken[count] =
-            (struct recalled){share_deferred_take(&window->deferred, first), first->kind};
+            (struct recalled){share_deferred_take(&window->deferred, first), first_ms, first->kind};
     }
     return count;
 }
 
-/* Only a state that a client has made up names an offset twice. */
+/* Only a state that is damaged names an offset twice. */
 static void append_recalled(struct share_window *window, const struct recalled *record)
 {
     const struct share_ranges *ranges = &window->ranges;
     const struct share_range range = {.first_offset = record->offset,
                                       .end_offset = record->offset + 1,
+                                      .due_ms = record->due_ms,
                                       .version = record->kind.is_archiving ? window->version : 0,
                                       .state = record->kind.is_archiving ? SHARE_ARCHIVING
                                                                          : SHARE_AVAILABLE,
@@ -128,18 +132,20 @@ static void append_recalled(struct share_window *window, const struct recalled *
     }
 }
 
-static void recall(struct share_window *window)
+/* Returns false when no record has come back. */
+static bool recall(struct share_window *window)
 {
     struct recalled taken[RETRIES_MAX + SHARE_LETTERS_MAX];
     const struct share_counts *counts = &window->counts;
     int64_t room = SHARE_UNFINISHED_MAX - counts->unfinished;
     int64_t retries = lower(RETRIES_MAX, window->rules.unfinished_max - counts->acquired) -
                       (counts->retrying - counts->backing_off);
-    int64_t count = take_due(window, false, lower(room, retries), taken);
+    int64_t count = take_due(window, false,
+                             lower(room, window->rules.orders_keys ? RETRIES_MAX : retries), taken);
     count += take_due(window, true, lower(room - count, SHARE_LETTERS_MAX - counts->archiving),
                       taken + count);
     if (count == 0) {
-        return;
+        return false;
     }
     qsort(taken, (size_t)count, sizeof *taken, by_offset);
     struct share_ranges before = window_begin_pass(window);
@@ -152,6 +158,7 @@ static void recall(struct share_window *window)
         }
     }
     window_mark_order(window);
+    return true;
 }
 
 void window_defer_and_recall(struct share_window *window)
@@ -163,7 +170,6 @@ void window_defer_and_recall(struct share_window *window)
          (counts->backing_off > 0 && !window->rules.orders_keys))) {
         window_rewrite(window, WINDOW_EVERYTHING, defer, &excess_letters);
     }
-    if (window->deferred.count > 0) {
-        recall(window);
+    while (window->deferred.count > 0 && recall(window)) {
     }
 }

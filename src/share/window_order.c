@@ -54,7 +54,7 @@ static void mark(struct share_ranges *ranges, struct share_order *order)
             order->unread_offset = range->first_offset;
         }
         range->is_next = order->unread_offset < 0 &&
-                         (range->key == SHARE_KEY_NONE || add_key(&set, ranges->at, i));
+                         (range->key < SHARE_KEY_HASH_MIN || add_key(&set, ranges->at, i));
         if (range->is_next && range->state == SHARE_AVAILABLE && range->due_ms == 0) {
             order->ready_count += length_of(range);
         }
@@ -71,7 +71,7 @@ void window_mark_order(struct share_window *window)
 
 /* ---- Keys ---- */
 
-/* Retries that were deferred before the order was switched on have unknown keys. */
+/* Retries from before the order was switched on enter the window first. */
 int64_t share_window_keys_wanted(const struct share_window *window, int64_t visible_end)
 {
     const struct share_order *order = &window->order;
@@ -90,6 +90,7 @@ struct key_cursor {
     const struct share_record_key *keys;
     uint32_t count;
     uint32_t place;
+    uint64_t other_key;
 };
 
 /* Returns the offset of the first record from this offset on, or INT64_MAX. */
@@ -108,17 +109,18 @@ static bool set_key(struct share_window *window, struct share_range *range, void
     (void)window;
     shorten(range, distance > 0 ? distance : 1);
     if (range->key == SHARE_KEY_UNREAD) {
-        range->key = distance > 0 ? SHARE_KEY_NONE : cursor->keys[cursor->place].key;
+        range->key = distance > 0 ? cursor->other_key : cursor->keys[cursor->place].key;
     }
     return true;
 }
 
 void share_window_set_keys(struct share_window *window, struct share_span span,
-                           const struct share_record_key *keys, uint32_t count)
+                           const struct share_record_key *keys, uint32_t count, bool is_whole)
 {
-    struct key_cursor cursor = {keys, count, 0};
+    struct key_cursor cursor = {keys, count, 0, is_whole ? SHARE_KEY_NO_RECORD : SHARE_KEY_NONE};
     int64_t record_offset = lower(seek(&cursor, span.first_offset), span.end_offset);
-    if (span.first_offset == window->end_offset && record_offset > span.first_offset + READY_MIN) {
+    if (is_whole && span.first_offset == window->end_offset &&
+        record_offset > span.first_offset + READY_MIN) {
         window->order.empty_end_offset = record_offset; /* a fetch skips these at once */
         return;
     }

@@ -165,3 +165,40 @@ def test_a_key_in_back_off_that_fills_the_window_is_reported(make_queue):
     assert "obstacle" not in counts(queue)
     queue.send(batch(["job"] * 2, key=b"slow"))
     wait_for(lambda: counts(queue).get("obstacle") == TOO_MANY_RETRIES, "the report")
+
+
+def test_the_order_covers_earlier_retries_and_takes_a_corrected_back_off(make_queue):
+    queue = make_queue(share_retry_backoff_ms=HOUR_MS)
+    queue.send(batch(["first"], key=b"slow"))
+    worker = queue.worker()
+    work(worker, 1, lambda _: RELEASE)
+    queue.configure(share_ordering="key")
+    for key in (b"slow", b"quick"):
+        queue.send(batch(["job"], key=key))
+    assert worker.take() == [(2, 2, 1)]
+    queue.configure(share_retry_backoff_ms=0)
+    assert worker.take() == [(0, 0, 2)]
+
+
+def test_an_ordered_queue_hands_out_no_gaps_of_a_compacted_batch(cluster, make_queue):
+    queue = make_queue(share_ordering="key")
+    cluster.tool("topic", "configure", queue.name, "cleanup.policy=compact", "segment.ms=1", "min.cleanable.dirty.ratio=0")
+    queue.send(batch(["old"] * 2999 + ["new"], key=b"many"))
+    queue.send(batch(["old"] * 9 + ["new"], key=b"few"))
+    wait_for(lambda: queue.send(batch(["later"], key=b"k")) or "old" not in queue.brokers.read(queue.name), "the compaction")
+    assert work(queue.worker(), 2, lambda _: ACCEPT)[:2] == [2999, 3009]
+    assert counts(queue)["dropped_by_compaction"] >= 3008
+
+
+def test_last_attempts_leave_every_second_fetch_to_new_jobs(make_queue):
+    queue = make_queue(share_delivery_count_limit=3, share_retry_backoff_ms=HOUR_MS)
+    queue.send(600)
+    worker = queue.worker()
+    work(worker, 600, lambda _: RELEASE)
+    queue.configure(share_retry_backoff_ms=0)
+    assert [worker.take(), worker.take()] == [[(0, 511, 2)], [(512, 599, 2)]]
+    queue.configure(share_retry_backoff_ms=HOUR_MS)
+    succeed(worker.acknowledge((0, 599, RELEASE)))
+    queue.configure(share_retry_backoff_ms=0)
+    queue.send(100)
+    assert [worker.take() for _ in range(3)] == [[(0, 0, 3)], [(600, 699, 1)], [(1, 1, 3)]]

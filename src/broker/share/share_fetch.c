@@ -230,7 +230,8 @@ static void extend(struct sifting *sifting, int64_t end_offset, enum stretch_kin
     sifting->stretch.end_offset = end_offset;
 }
 
-/* No producer has chosen the size of a batch with delayed records or dead letters. */
+/* No producer has chosen the size of a batch with delayed records or dead letters.  But librdkafka
+ * never acknowledges a response that has only the gaps of a compacted batch. */
 static enum stretch_kind kind_of(const struct sifting *sifting, const struct wire_batch *batch)
 {
     const struct share_partition *share = sifting->share;
@@ -241,8 +242,10 @@ static enum stretch_kind kind_of(const struct sifting *sifting, const struct wir
     if (batch->record_count == 0) {
         return STRETCH_COMPACTED;
     }
-    return sifting->is_exact || append_may_have_written(batch) ? STRETCH_SINGLE_RECORDS
-                                                               : STRETCH_WHOLE_BATCHES;
+    bool has_gaps = batch->record_count <= batch->last_offset_delta;
+    return sifting->is_exact || (append_may_have_written(batch) && !has_gaps)
+               ? STRETCH_SINGLE_RECORDS
+               : STRETCH_WHOLE_BATCHES;
 }
 
 static bool sift(const struct wire_batch *batch, void *context)
@@ -350,7 +353,10 @@ static void read_item(struct share_part *part, struct share_item *item,
         .wait = &part->waits[1],
         .end_wait = &part->waits[0],
     };
-    switch (partition_fetch(share->partition, &fetch, &fetched)) {
+    enum read_outcome outcome = partition_fetch(share->partition, &fetch, &fetched);
+    share->is_unreadable = outcome == READ_UNREACHABLE || outcome == READ_FAILED ||
+                           (share->is_unreadable && outcome != READ_DATA);
+    switch (outcome) {
     case READ_DATA:
         if (wants(part, share, offer, &fetched)) {
             acquire(item, share, offer.first_offset, &fetched);
@@ -402,7 +408,7 @@ static void look_at_item(struct share_part *part, struct share_item *item, bool 
         read_item(part, item, share);
     }
     item->is_drained = share_partition_is_drained(share, item->watch.member);
-    bool may_go_on = share->window.rules.orders_keys && !is_woken; /* by reading keys */
+    bool may_go_on = share_keys_are_due(share);
     if (may_wait(part) && !list_is_linked(&item->watch.node)) {
         list_append(&share->fetches, &item->watch.node);
         may_go_on = true;

@@ -24,6 +24,7 @@ struct share_keys {
     uint32_t count;
     uint32_t capacity;
     bool is_reading;
+    bool is_whole;    /* no batch of the span is damaged */
     int64_t retry_ms; /* 0: the last read has succeeded */
 };
 
@@ -47,10 +48,12 @@ static void read_ended(struct record_read *read, enum wire_error error)
 {
     struct share_keys *keys = container_of(read, struct share_keys, read);
     keys->is_reading = false;
+    keys->is_whole = error != WIRE_ERROR_CORRUPT_MESSAGE;
     keys->span.end_offset = (int64_t)read->offset;
-    keys->retry_ms =
-        error == WIRE_ERROR_KAFKA_STORAGE_ERROR ? keys->share->window.now_ms + RETRY_MS : 0;
-    if (share_partition_end_read(keys->share) && keys->span.end_offset > keys->span.first_offset) {
+    keys->retry_ms = keys->span.end_offset == keys->span.first_offset
+                         ? keys->share->window.now_ms + RETRY_MS
+                         : 0;
+    if (share_partition_end_read(keys->share) && keys->retry_ms == 0) {
         share_partition_mark_due(keys->share);
     }
 }
@@ -69,13 +72,21 @@ static void start_read(struct share_keys *keys, int64_t offset, int64_t visible_
     record_read_start(keys->share->partition, &keys->read);
 }
 
+bool share_keys_are_due(const struct share_partition *share)
+{
+    const struct share_keys *keys = share->keys;
+    return share->phase == SHARE_READY && share->is_wanted &&
+           share_window_keys_wanted(&share->window, share_partition_visible_end(share)) >= 0 &&
+           (keys == NULL || (!keys->is_reading && share->window.now_ms >= keys->retry_ms));
+}
+
 void share_keys_supply(struct share_partition *share)
 {
-    int64_t visible_end = share_partition_visible_end(share);
-    int64_t offset = share->is_wanted ? share_window_keys_wanted(&share->window, visible_end) : -1;
-    if (offset < 0) {
+    if (!share_keys_are_due(share)) {
         return;
     }
+    int64_t visible_end = share_partition_visible_end(share);
+    int64_t offset = share_window_keys_wanted(&share->window, visible_end);
     if (share->keys == NULL) {
         share->keys = memory_allocate_zeroed(sizeof *share->keys);
         share->keys->share = share;
@@ -83,9 +94,9 @@ void share_keys_supply(struct share_partition *share)
     struct share_keys *keys = share->keys;
     if (offset >= keys->span.first_offset && offset < keys->span.end_offset) {
         share_window_set_keys(&share->window, (struct share_span){offset, keys->span.end_offset},
-                              keys->at, keys->count);
+                              keys->at, keys->count, keys->is_whole);
         share_partition_mark_due(share);
-    } else if (!keys->is_reading && share->window.now_ms >= keys->retry_ms) {
+    } else {
         start_read(keys, offset, visible_end);
     }
 }

@@ -82,6 +82,7 @@ void share_partition_refresh(struct share_partition *share)
     bool stores_locks = configs.rules.stores_locks || share->window.rules.stores_locks;
     int64_t room =
         SHARD_DEFERRED_MAX - share->shard->shares->deferred_count + share->deferred_count;
+    share->window.version += stores_locks && !share->window.rules.stores_locks;
     share->window.rules = configs.rules;
     share->window.rules.stores_locks = stores_locks;
     if (stores_locks && room > 0) {

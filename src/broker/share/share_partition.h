@@ -66,6 +66,7 @@ struct share_partition {
     bool is_wanted;  /* a fetch or an order needs a state */
     bool is_placing; /* the log is searched for the first start offset */
     bool reads_committed;
+    bool is_unreadable;  /* the last read for a fetch has failed */
     uint32_t read_count; /* reads of the log, which keep a share-partition that is gone */
     struct share_window window;
     uint64_t first_version; /* fixes the start offset; nothing is delivered until it is saved */
@@ -174,6 +175,7 @@ bool share_locks_acknowledge(struct share_partition *share, uint64_t member,
 
 /* Gives the window the keys that it needs, or begins to read them. */
 void share_keys_supply(struct share_partition *share);
+bool share_keys_are_due(const struct share_partition *share);
 bool share_keys_are_unreadable(const struct share_partition *share);
 /* No read may be under way. */
 void share_keys_free(struct share_partition *share);

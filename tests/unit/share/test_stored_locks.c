@@ -109,7 +109,7 @@ static void fetch(struct play *play, uint64_t member)
     if (wanted >= 0) {
         share_window_set_keys(
             &play->window, (struct share_span){wanted, wanted + 1 + draw(play, OFFSETS - wanted)},
-            play->keys, OFFSETS);
+            play->keys, OFFSETS, true);
     }
     struct share_claim claim = {
         .holder = {member, member}, .records_left = 1 + draw(play, 200), .is_exact = true};
@@ -313,11 +313,32 @@ static void test_waiting_retries_neither_fill_the_window_nor_each_write(void **s
     end(play);
 }
 
+static void test_a_state_that_names_an_offset_twice_is_refused(void **state)
+{
+    (void)state;
+    for (int64_t offset = 4; offset <= 6; offset++) {
+        struct share_window window = {.rules.stores_locks = true};
+        struct wire_writer writer;
+        share_window_restore(&window, (struct share_range){.end_offset = 5});
+        window.end_offset = 100;
+        struct share_deferred_list *list =
+            share_deferred_list(&window.deferred, (struct share_deferred_kind){0});
+        share_deferred_add(&window.deferred, list, (struct share_failure){6, 0});
+        share_deferred_add(&window.deferred, list, (struct share_failure){offset, 0});
+        wire_writer_init(&writer, 0);
+        share_state_encode_window((share_state){.raft_group_id = 1}, &window, &writer);
+        assert_int_equal(share_state_starts_at(view_of(writer.buf), 0), offset == 5);
+        wire_writer_free(&writer);
+        share_window_free(&window);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_job_is_accounted_for_and_ends),
         cmocka_unit_test(test_waiting_retries_neither_fill_the_window_nor_each_write),
+        cmocka_unit_test(test_a_state_that_names_an_offset_twice_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
