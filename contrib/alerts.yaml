@@ -266,7 +266,7 @@ groups:
           summary: "Group {{ $labels.group }} gets records of topic {{ $labels.topic }} and commits none."
 
       - alert: FlotillaGroupLags
-        expr: max by (job, group, topic) (flotilla_consumer_group_lag_seconds) > 900
+        expr: max by (job, group, topic) (flotilla_consumer_group_lag_seconds{group!~".+[.]redrive"}) > 900
         for: 15m
         labels: {severity: warning}
         annotations:

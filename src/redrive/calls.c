@@ -14,6 +14,7 @@
 #define DESCRIBE_CONFIGS_VERSION 4
 #define DESCRIBE_SHARE_GROUP_OFFSETS_VERSION 0
 #define LIST_OFFSETS_VERSION 6
+#define RESOURCE_TOPIC 2
 #define RESOURCE_GROUP 32
 #define TIME_LATEST (-1)
 #define TIME_EARLIEST (-2)
@@ -198,35 +199,49 @@ static bool load_topics(struct run *run)
     return run_check(run, route.group);
 }
 
-static bool load_config(struct run *run)
+/* Sets run->error, and returns "" without a value. */
+static const char *load_config(struct run *run, int8_t type, const char *owner, const char *name)
 {
-    struct wire_string key = wire_string_from(REDRIVE_TOPIC_CONFIG);
-    struct describe_configs_request_describe_configs_resource group = {
-        .resource_type = RESOURCE_GROUP,
-        .resource_name = wire_string_from(run->order->queue),
+    struct wire_string key = wire_string_from(name);
+    struct describe_configs_request_describe_configs_resource resource = {
+        .resource_type = type,
+        .resource_name = wire_string_from(owner),
         .configuration_keys = &key,
         .configuration_keys_count = 1};
-    const struct describe_configs_request request = {.resources = &group, .resources_count = 1};
+    const struct describe_configs_request request = {.resources = &resource, .resources_count = 1};
     struct describe_configs_response response;
+    const char *value = "";
     int64_t deadline_ms = 0;
     do {
         if (RUN_CALL(run, (struct redrive_route){0}, describe_configs, DESCRIBE_CONFIGS, &request,
                      &response) &&
             response.results_count == 1) {
             run->error = response.results->error_code;
-            snprintf(run->result->topic, sizeof run->result->topic, "%s",
-                     response.results->configs_count == 1
-                         ? run_copy_text(run, response.results->configs->value)
-                         : "");
+            value = response.results->configs_count == 1
+                        ? run_copy_text(run, response.results->configs->value)
+                        : "";
         }
     } while (run_retries(run, &deadline_ms));
-    return run_check(run, run->order->queue);
+    return value;
+}
+
+/* A user who may not read the topic's configs goes on. */
+static bool check_not_forwarded(struct run *run, const char *letters)
+{
+    const char *target = load_config(run, RESOURCE_TOPIC, letters, "delay.target");
+    if (map_get_bytes(&run->topics, target, strlen(target)) != NULL) {
+        return run_fail(run, WIRE_ERROR_INVALID_CONFIG,
+                        "%s needs no redrive: its delay.target sends the letters back to %s",
+                        letters, target);
+    }
+    return run->error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED || run_check(run, letters);
 }
 
 struct run_topic *run_load_queue(struct run *run)
 {
-    const char *name = run->result->topic;
-    if (!load_config(run) || !load_topics(run)) {
+    const char *name = load_config(run, RESOURCE_GROUP, run->order->queue, REDRIVE_TOPIC_CONFIG);
+    snprintf(run->result->topic, sizeof run->result->topic, "%s", name);
+    if (!run_check(run, run->order->queue) || !load_topics(run)) {
         return NULL;
     }
     if (*name == 0) {
@@ -246,5 +261,5 @@ struct run_topic *run_load_queue(struct run *run)
             return NULL;
         }
     }
-    return letters;
+    return check_not_forwarded(run, name) ? letters : NULL;
 }

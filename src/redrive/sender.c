@@ -44,8 +44,7 @@ bool run_search_intent(struct run *run)
     struct run_intent *intent = &run->place.intent;
     struct run_partition *target = target_of_intent(run);
     const struct wire_batch *batch = &run->letter_reader.batch;
-    if (target == NULL) {
-        move_place(run, run->place.offset);
+    if (target == NULL) { /* the intent stays, because this user may only lack a right */
         return true;
     }
     if (!run_list_range(run, target)) {

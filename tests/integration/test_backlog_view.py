@@ -83,6 +83,8 @@ def test_health_says_why_a_queue_stands_and_brokers_may_still_stop(cluster):
     worker.take()
     assert worker.acknowledge((0, 9, REJECT)) == 0
     assert "queue jobs of topic jobs, dead letters wait" in wait_for(lambda: problems(cluster).get("queue_stalled"), "health")
+    health = cluster.brokers[1].status("/v1/health")
+    assert (health["status"] == "ok") == ({each["code"] for each in health["problems"]} == {"queue_stalled"})
     wait_until_told(cluster, "queue", stalled=1, archiving_records=10)
     wait_for(lambda: len(may_stop(cluster.brokers[1])) == 3, "every broker may stop")
     assert all(broker.is_ready() for broker in cluster.brokers.values())

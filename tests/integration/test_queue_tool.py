@@ -275,3 +275,18 @@ def test_each_admin_port_redrives_with_the_rights_of_its_user(make_cluster):
         assert letters(broker, ann) == left
     for wrong in ({}, {"queue": 1}, {"queue": "workers", "count": 0}, {"queue": "q" * 40000}):
         assert ask(brokers[0], "/v1/redrive", wrong, ann).status == 400
+
+
+def test_letters_that_a_delay_topic_sends_back_are_not_redriven(scene):
+    scene.cluster.tool("topic", "configure", scene.letters.name, f"delay.target={scene.name}")
+    result = scene.run("redrive")
+    assert result.returncode == 1 and "needs no redrive" in result.stderr
+
+
+def test_a_count_beyond_the_queue_releases_no_job_twice(scene):
+    scene.queue.send(3)
+    process = scene.cluster.start_tool("consume", scene.name, "--share", scene.name, "--acknowledge", "release", "-n", "6")
+    wait_for(lambda: scene.described()["in_flight"] == 3, "the held jobs")
+    scene.queue.send(3)
+    assert process.wait(PATIENCE_SECONDS) == 0
+    assert [job["attempts"] for job in scene.peek()] == [1] * 6

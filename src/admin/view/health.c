@@ -404,7 +404,7 @@ static const char *full_stop(const char *text)
     return last != NULL && last[1] == 0 ? "" : ".";
 }
 
-/* Hidden queues count without their names, so that all HTTP clients get the same status. */
+/* Hidden queues count without their names. */
 static void check_queues(struct findings *findings, const struct filtered_view *filtered)
 {
     int64_t count = 0;
@@ -483,9 +483,9 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
     }
     check_partitions(&findings, filtered, PARTITIONS_IN_ONE_RACK, view->needing_one_rack,
                      "no majority without one of the racks");
+    const char *status = json_array_size(findings.problems) > 0 ? "warning" : "ok";
     check_queues(&findings, filtered);
     check_delay_topics(&findings, filtered);
-    const char *status = json_array_size(findings.problems) > 0 ? "warning" : "ok";
     json_object_set_new(document, "status",
                         json_string(findings.critical_count > 0 ? "critical" : status));
     json_object_set_new(document, "problems", findings.problems);

@@ -4,7 +4,8 @@
  *
  * A problem is critical when clients cannot work, and a warning when the next fault may stop them.
  * Consumers that lag and queues without workers are no problem of the cluster.  Records that a
- * broker cannot pass on are a warning.
+ * broker cannot pass on are a warning that leaves the status as it is, since any owner of a queue
+ * can cause it.
  *
  * Does no I/O.  Locality: the owner of the view.
  */

@@ -124,7 +124,8 @@ static enum share_obstacle obstacle_of(const struct share_partition *share)
         io_now_ns(share->shard->loop) - share->store.call.call.started_ns >= SHARE_SAVE_WAIT_NS) {
         return SHARE_OBSTACLE_STATE_NOT_STORED;
     }
-    if (share_keys_are_unreadable(share)) {
+    if (share_keys_are_unreadable(share) ||
+        (share->is_unreadable && !share_partition_is_drained(share, 0))) {
         return SHARE_OBSTACLE_UNREADABLE;
     }
     if (share->dead_letters_obstacle == SHARE_OBSTACLE_NONE && share_window_room(window) <= 0 &&

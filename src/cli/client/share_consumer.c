@@ -472,7 +472,8 @@ bool share_consume(struct admin_client *admin, struct share_reading *reading)
                             .group = wire_string_from(reading->group),
                             .coordinator = -1,
                             .visit_records_max = reading->starts_slowly ? 1 : VISIT_RECORDS_MAX,
-                            .holds = reading->exits && reading->outcome == SHARE_RELEASE};
+                            .holds = (reading->exits || reading->count_left >= 0) &&
+                                     reading->outcome == SHARE_RELEASE};
     unsigned long long random[2];
     if (RAND_bytes((unsigned char *)random, sizeof random) != 1) {
         return tool_fail("OpenSSL has no random numbers") == TOOL_DONE;

@@ -4,7 +4,8 @@
  *
  * The member asks one leader after the other.  Each visit opens a share session, takes records,
  * acknowledges them and closes the session.  So the member holds no record between visits.
- * Only a member that releases and exits holds its records to the end, or it would get them again.
+ * Only a member that releases and has an end holds its records to the end, or it would get them
+ * again.
  *
  * Locality: main thread; blocks.
  */

@@ -130,6 +130,10 @@ int consume_share(struct consumption *consumption, struct admin_client *admin)
         .flush = flush,
         .context = &printer,
     };
+    if (printer.reading.outcome == SHARE_RELEASE) {
+        tool_fail("warning: each release uses up an attempt, and the queue gives a message up "
+                  "after the last; flotilla queue peek costs none");
+    }
     progress_catch_interrupts();
     sighandler_t handler = signal(SIGPIPE, SIG_IGN); /* until the member has left */
     bool is_good = share_consume(admin, &printer.reading);

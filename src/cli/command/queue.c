@@ -20,11 +20,15 @@ static enum colour dropped_colour(const json_t *row)
     return member_number(row, "dropped") > 0 ? COLOUR_RED : COLOUR_NONE;
 }
 
-static void warn_of_obstacle(const struct tool_options *options, const json_t *queue)
+static void print_warnings(const struct tool_options *options, const json_t *queue)
 {
     if (!options->json && *member_text(queue, "obstacle") != 0) {
         fflush(stdout);
         tool_fail("%s: %s", member_text(queue, "queue"), member_text(queue, "obstacle"));
+    }
+    if (!options->json && !options->prefers_tables && member_number(queue, "dropped") > 0) {
+        tool_fail("%s has dropped %lld messages; -o table shows them", member_text(queue, "queue"),
+                  member_number(queue, "dropped"));
     }
 }
 
@@ -89,7 +93,7 @@ static int run_queue_list(const struct tool_options *options)
                    options->prefers_tables ? print_list : print_plain_list);
     }
     FOR_EACH_ITEM (row, rows) {
-        warn_of_obstacle(options, row);
+        print_warnings(options, row);
     }
     json_decref(rows);
     groups_free(&queues);
@@ -141,8 +145,8 @@ static void print_queue(const json_t *queue)
                                                      FIGURE_COLUMNS,
                                                      {0}};
     print_parts(queue, partitions);
-    if (member_number(queue, "waiting") > 0) {
-        printf("\nwaiting: %lld for another attempt, %lld for the dead-letter topic\n",
+    if (member_number(queue, "retrying") + member_number(queue, "dead_letters_waiting") > 0) {
+        printf("\namong the waiting: %lld for another attempt, %lld for the dead-letter topic\n",
                member_number(queue, "retrying"), member_number(queue, "dead_letters_waiting"));
     }
     if (member_number(queue, "dropped") > 0) {
@@ -165,7 +169,7 @@ static int describe(struct admin_client *admin, struct group *queue)
     json_object_set_new(queue->document, "configs", configs);
     tool_print(admin->options, json_incref(queue->document),
                admin->options->prefers_tables ? print_queue : print_plain_queue);
-    warn_of_obstacle(admin->options, queue->document);
+    print_warnings(admin->options, queue->document);
     int status = TOOL_DONE;
     FOR_EACH_ITEM (row, json_object_get(queue->document, "partitions")) {
         if (json_object_get(row, "error") != NULL) {
