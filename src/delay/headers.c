@@ -10,6 +10,8 @@
 #include <string.h>
 
 #define AT_ONCE_END 1000 /* programs send a deliver-at of 0 or 1 for "now" */
+#define DATE_YEARS_MAX 20
+#define TWELVE_DIGITS_END (10 * DELAY_SECONDS_END) /* September 2001 */
 #define NAME_BYTES_MAX 24
 #define VALUE_BYTES 24
 
@@ -51,10 +53,10 @@ static int64_t meant_time(int64_t number, int64_t now_ms)
 {
     int64_t date_ms;
     if (!delay_time_of_date(number, &date_ms) || date_ms < now_ms - DELAY_MS_MAX ||
-        date_ms > now_ms + DELAY_MS_MAX) {
+        date_ms > now_ms + DATE_YEARS_MAX * DELAY_MS_MAX) {
         return now_ms + number;
     }
-    return date_ms;
+    return date_ms < now_ms + DELAY_MS_MAX ? date_ms : now_ms + DELAY_MS_MAX;
 }
 
 /* Both leave the value empty when the text stays. */
@@ -66,11 +68,15 @@ static void normalize_time(struct wire_bytes text, int64_t now_ms, char value[VA
     if (!is_stored && !delay_parse_printed_time(text, &ms)) {
         return;
     }
-    if (ms >= AT_ONCE_END && ms < DELAY_SECONDS_MIN &&
-        memchr(text.data, ':', (size_t)text.length) == NULL) {
+    bool is_number = memchr(text.data, ':', (size_t)text.length) == NULL;
+    if (is_number && ms >= DELAY_SECONDS_END && ms < TWELVE_DIGITS_END) {
+        *near_miss = "The header deliver-at has twelve digits, which is a time before 2002: send "
+                     "milliseconds since 1970.";
+    }
+    if (is_number && ms >= AT_ONCE_END && ms < DELAY_SECONDS_MIN) {
         *near_miss =
             "The header deliver-at is too small for milliseconds since 1970, and counts as "
-            "a date such as 20300131, or else as milliseconds from now.";
+            "a date YYYYMMDD, or else as milliseconds from now.";
         snprintf(value, VALUE_BYTES, "%" PRId64, delay_clamp(meant_time(ms, now_ms)));
     } else if (!is_stored) {
         snprintf(value, VALUE_BYTES, "%" PRId64, delay_clamp(ms));

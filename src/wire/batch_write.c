@@ -154,15 +154,15 @@ struct buf *wire_batch_writer_finish(struct wire_batch_writer *batch)
     return buf;
 }
 
-struct buf *wire_batch_writer_compress(struct wire_batch_writer *batch,
-                                       enum wire_compression compression)
+static struct buf *finish_compressed(struct wire_batch_writer *batch,
+                                     enum wire_compression compression,
+                                     struct buf *(*compress)(int, const uint8_t *, size_t))
 {
     struct buf *plain = batch->writer.buf;
     size_t bytes = plain->length_bytes - WIRE_BATCH_HEAD_BYTES;
-    struct buf *body =
-        compression != WIRE_COMPRESSION_NONE
-            ? wire_compress((int)compression, plain->data + WIRE_BATCH_HEAD_BYTES, bytes)
-            : NULL;
+    struct buf *body = compression != WIRE_COMPRESSION_NONE
+                           ? compress((int)compression, plain->data + WIRE_BATCH_HEAD_BYTES, bytes)
+                           : NULL;
     if (body != NULL && body->length_bytes < bytes) {
         /* A new buf, because a log keeps the whole buf of a batch, and counts only its length. */
         plain = wire_writer_take(&batch->writer);
@@ -174,6 +174,18 @@ struct buf *wire_batch_writer_compress(struct wire_batch_writer *batch,
     }
     buf_release(body);
     return wire_batch_writer_finish(batch);
+}
+
+struct buf *wire_batch_writer_compress(struct wire_batch_writer *batch,
+                                       enum wire_compression compression)
+{
+    return finish_compressed(batch, compression, wire_compress);
+}
+
+struct buf *wire_batch_writer_compress_fast(struct wire_batch_writer *batch,
+                                            enum wire_compression compression)
+{
+    return finish_compressed(batch, compression, wire_compress_fast);
 }
 
 void wire_batch_writer_drop(struct wire_batch_writer *batch)

@@ -17,6 +17,7 @@
 
 #define GZIP_WINDOW_BITS (15 + 16) /* the largest window, with a gzip header */
 #define GZIP_MEMORY_LEVEL 8
+#define FAST_LEVEL 1 /* in every codec */
 
 /* Each of these functions returns how many bytes it wrote, or 0. */
 
@@ -96,6 +97,11 @@ struct buf *wire_compress(int compression, const uint8_t *data, size_t length)
 {
     require(compression > WIRE_COMPRESSION_NONE && compression <= WIRE_COMPRESSION_ZSTD);
     return wire_compress_at_level(compression, codecs[compression].default_level, data, length);
+}
+
+struct buf *wire_compress_fast(int compression, const uint8_t *data, size_t length)
+{
+    return wire_compress_at_level(compression, FAST_LEVEL, data, length);
 }
 
 struct buf *wire_compress_at_level(int compression, int level, const uint8_t *data, size_t length)

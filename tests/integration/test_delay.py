@@ -214,6 +214,27 @@ def test_a_round_reaches_all_partitions_compressed(cluster, codec, number, confi
     assert Brokers.of(cluster).fetch(codec)["records"][22] == number
 
 
+def test_a_record_above_the_targets_limit_for_decompression_is_forwarded(cluster):
+    make(cluster, "narrow", "max.decompressed.message.bytes=10000")
+    make(cluster, "narrow.later", "delay.target=narrow")
+    assert not any(send(cluster, "narrow.later", [{"value": "x" * 9980}, {"value": "next"}], **{"compression.type": "gzip"}))
+    assert [len(message.value()) for message in read(cluster, "narrow", 2)] == [9980, 4]
+
+
+@pytest.mark.parametrize("delay_ms", [0, 50])
+def test_a_large_letter_keeps_deliver_after_only_without_delay_ms(cluster, delay_ms):
+    name = f"retried-{delay_ms}"
+    make(cluster, f"{name}.again")
+    make(cluster, f"dlq.{name}", f"delay.target={name}.again", f"delay.ms={delay_ms}", "max.decompressed.message.bytes=10000",
+         "errors.deadletterqueue.group.enable=true")
+    queue = Queue(Brokers.of(cluster), name, errors_deadletterqueue_topic_name=f"dlq.{name}", errors_deadletterqueue_copy_record_enable="true")
+    assert not any(send(cluster, name, [{"value": "x" * 9900, "headers": {"deliver-after": "1ms"}}], **{"compression.type": "gzip"}))
+    worker = queue.worker()
+    assert worker.take() == [(0, 0, 1)]
+    worker.acknowledge((0, 0, REJECT))
+    assert ("delayed-for" in dict(read(cluster, f"{name}.again", 1)[0].headers())) == (delay_ms == 0)
+
+
 def test_a_chain_counts_deliver_after_again_and_a_later_delay_does_not(cluster):
     make(cluster, "spent")
     make(cluster, "spent.soon", "delay.target=spent", "delay.ms=700")

@@ -10,6 +10,7 @@ Requests follow leaders and coordinators, and are repeated when a client would r
 return the broker's final error; the others demand success."""
 import collections
 import contextlib
+import ctypes
 import gzip
 import struct
 import time
@@ -49,15 +50,25 @@ def read_record(records, base_offset):
     return Record(base_offset + signed(reader), nullable_bytes(reader), nullable_bytes(reader))
 
 
+def decompress(codec, body):
+    """Knows gzip, and zstd up to 1 MiB."""
+    if codec != 4:
+        return gzip.decompress(body) if codec else body
+    plain = ctypes.create_string_buffer(1 << 20)
+    length = ctypes.CDLL("libzstd.so.1").ZSTD_decompress(plain, ctypes.c_size_t(len(plain)), bytes(body), ctypes.c_size_t(len(body)))
+    assert length >= 0
+    return plain[:length]
+
+
 def decode(data):
-    """Yields the whole batches in the records of a fetch. Knows gzip as the only codec."""
+    """Yields the whole batches in the records of a fetch."""
     head, at = struct.Struct(">qi9xhi16xqh4xi"), 0
     while at + head.size <= len(data):
         offset, length, attributes, last_delta, producer_id, epoch, count = head.unpack_from(data, at)
         body, at = data[at + head.size:at + 12 + length], at + 12 + length
         if at > len(data):
             return
-        reader = Reader(gzip.decompress(body) if attributes & 7 else body)
+        reader = Reader(decompress(attributes & 7, body))
         records = [read_record(reader, offset) for _ in range(count)]
         marker = ("abort", "commit")[records[0].key[3]] if attributes & 0x20 and records else None
         yield Batch(offset, offset + last_delta, producer_id, epoch, bool(attributes & 0x10), marker, records)

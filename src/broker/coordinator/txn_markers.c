@@ -65,10 +65,11 @@ static void warn_if_overdue(const struct marker_call *marker)
     struct wire_string id = marker->ending->id;
     if (io_now_ns(shard->loop) - marker->call.started_ns >= OVERDUE_NS &&
         coordinator_may_log(shard, "overdue", wire_string_from(""))) {
-        trace_warn("a transaction cannot end, because partition %.*s-%" PRId32
-                   " takes no marker (%s): bring back its replicas; transactional id %.*s",
-                   topic.length, topic.data, marker->partition, wire_error_text(marker->error),
-                   id.length, id.data);
+        trace_warn(
+            "a transaction cannot end, because partition %.*s-%" PRId32
+            " takes no marker (%s): check its replicas and their disks; transactional id %.*s",
+            topic.length, topic.data, marker->partition, wire_error_text(marker->error), id.length,
+            id.data);
     }
 }
 

@@ -67,7 +67,7 @@ struct delay_forwarder {
     uint64_t sent_ns;
     uint64_t paused_until_ns;
     uint64_t due_since_ns; /* since when records are due and no round has ended; 0: none is due */
-    int64_t doubted_ms; /* the latest time that it may be, while the clocks are far apart; else 0 */
+    bool doubts_time;      /* the clocks are so far apart that the partition refuses records */
     bool is_stalled;
     uint64_t counted; /* the share in the gauge of waiting records */
 };
@@ -422,7 +422,7 @@ static enum delay_obstacle obstacle_of(struct delay_forwarder *forwarder)
     if (target == NULL) {
         return DELAY_OBSTACLE_TARGET_MISSING;
     }
-    if (forwarder->doubted_ms > 0 && (forwarder->phase == PHASE_IDLE || target->rules.delays)) {
+    if (forwarder->doubts_time && (forwarder->phase == PHASE_IDLE || target->rules.delays)) {
         return DELAY_OBSTACLE_CLOCKS;
     }
     if (target->rules.is_mirror || target->is_internal) {
@@ -479,8 +479,7 @@ static void report(struct delay_forwarder *forwarder)
 {
     const struct delay_schedule *schedule = &forwarder->schedule;
     bool has_work = (schedule->progress.is_open && delay_schedule_is_loaded(schedule)) ||
-                    forwarder->is_unreadable ||
-                    delay_schedule_next_ms(schedule) < forwarder->doubted_ms;
+                    forwarder->is_unreadable || forwarder->doubts_time;
     if (!has_work) {
         forwarder->due_since_ns = 0;
     } else if (forwarder->due_since_ns == 0) {
@@ -526,10 +525,15 @@ static void take_turn(struct io_timer *timer)
         partition->state == PARTITION_RUNNING && !shard->is_closing &&
         replica_group_is_running(shard->replicas, partition->spec.raft_group_id) &&
         cluster_time(shard, &time)) {
-        forwarder->doubted_ms =
-            time.latest_ms - time.earliest_ms > DELAY_DOUBT_MS_MAX ? time.latest_ms : 0;
+        forwarder->doubts_time = time.latest_ms - time.earliest_ms > DELAY_DOUBT_MS_MAX;
+        if (forwarder->doubts_time) { /* keeps a doubted step out of the timestamps */
+            int64_t steady_ms = steady_clock_ms(&shard->steady_clock, now_ns(forwarder));
+            steady_ms = steady_ms > time.earliest_ms ? steady_ms : time.earliest_ms;
+            time.latest_ms = steady_ms < time.latest_ms ? steady_ms : time.latest_ms;
+        }
         time.earliest_ms += shard->age_lead_ms; /* an injected fault */
         pause_ns = work(forwarder, time);
+        pause_ns = forwarder->doubts_time && pause_ns > LOOK_NS ? LOOK_NS : pause_ns;
     }
     report(forwarder);
     if (pause_ns != NEVER && !is_reading(forwarder) && !io_timer_is_running(timer)) {

@@ -260,6 +260,7 @@ struct buf *delay_round_take_batch(struct delay_round *round, const struct delay
     }
     *partition = round->copies[round->sent].partition;
     int compression = WIRE_COMPRESSION_NONE;
+    bool may_compress = true;
     struct wire_batch_writer writer;
     struct wire_writer headers;
     wire_batch_writer_begin(&writer, sending->timestamp_ms);
@@ -271,10 +272,14 @@ struct buf *delay_round_take_batch(struct delay_round *round, const struct delay
         if (sending->route->spreads) { /* mixed builds must show consumers the same headers */
             delay_headers_spend(&record, sending->target->delays, &headers);
         }
+        size_t position = wire_writer_length(&writer.writer);
         add_record(&writer, &record, sending->source, copy->entry.offset);
+        may_compress &=
+            wire_writer_length(&writer.writer) - position <= sending->target->record_bytes_max;
         compression = compression != WIRE_COMPRESSION_NONE ? compression : copy->compression;
     }
     wire_writer_free(&headers);
     compression = sending->target->compression >= 0 ? sending->target->compression : compression;
-    return wire_batch_writer_compress(&writer, (enum wire_compression)compression);
+    return wire_batch_writer_compress_fast(
+        &writer, may_compress ? (enum wire_compression)compression : WIRE_COMPRESSION_NONE);
 }

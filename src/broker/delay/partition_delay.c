@@ -32,7 +32,7 @@ static uint64_t waiting_on_broker(const struct broker_shard *shard)
 }
 
 /* Due records of a chain may be what fills the broker, so they get as much room again.  Beyond this
- * they wait only for a partition that has records itself.  A chain has no loop, so all drain. */
+ * they wait only for a partition that has records itself, until those have left. */
 static bool has_room(const struct partition *partition, enum topic_writer writer)
 {
     uint64_t count = waiting_on_broker(partition->shard);
@@ -114,7 +114,7 @@ static void normalize(struct produce_item *item)
         container_of(item->head.part, struct produce_part, part)->delayed_bytes +=
             COMPRESSION_COST * wire_writer_length(&writer.writer);
     }
-    produce_item_replace_batch(item, wire_batch_writer_compress(&writer, codec));
+    produce_item_replace_batch(item, wire_batch_writer_compress_fast(&writer, codec));
 }
 
 static bool may_log(const struct partition *partition, const char *message)
@@ -169,6 +169,7 @@ static enum wire_error stamp(struct partition *partition, struct produce_item *i
         *message = "The brokers do not agree on the time yet: compare their clocks.";
         if (is_known) {
             log_refusal(partition, *message);
+            delay_forwarder_follow(partition); /* which tells health */
         }
         return WIRE_ERROR_NOT_ENOUGH_REPLICAS;
     }

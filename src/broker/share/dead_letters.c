@@ -41,8 +41,10 @@ struct dead_letters {
     bool is_cancelled; /* while it reads */
     bool copies_records;
     bool needs_keys;
-    bool delays;
-    size_t bytes_max; /* of a batch in the topic; a single letter may exceed it */
+    bool stays_uncompressed; /* a letter exceeds record_bytes_max */
+    bool (*is_left_out)(const struct wire_header *header);
+    size_t record_bytes_max; /* the topic's max.decompressed.message.bytes */
+    size_t bytes_max;        /* of a batch in the topic; a single letter may exceed it */
     uint32_t count;
     uint32_t place; /* the letters before have their outcomes */
     struct share_letter letters[];
@@ -114,7 +116,7 @@ static bool is_of_earlier_letter(const struct wire_header *header)
            memcmp(header->key.data, LETTER_HEADER_PREFIX, length) == 0;
 }
 
-/* A job's deliver-at is over, and would beat the delay.ms of the dead-letter topic. */
+/* A job's deliver-at is over.  Its deliver-after serves as the time until the retry. */
 static bool is_unfit_for_delay(const struct wire_header *header)
 {
     const struct wire_string name = {(const char *)header->key.data, header->key.length};
@@ -122,6 +124,12 @@ static bool is_unfit_for_delay(const struct wire_header *header)
     return is_of_earlier_letter(header) || wire_string_equal(name, DELAY_HEADER_AT) ||
            (wire_string_equal(name, DELAY_HEADER_AFTER) &&
             delay_parse_duration(header->value, &delay_ms) && delay_ms > DELAY_MS_MAX);
+}
+
+/* Each time header would beat the delay.ms of the dead-letter topic. */
+static bool is_unfit_for_fixed_delay(const struct wire_header *header)
+{
+    return is_unfit_for_delay(header) || delay_header_is(header, DELAY_HEADER_AFTER);
 }
 
 static void write_letter(struct dead_letters *round, struct wire_record record, const char *copy)
@@ -148,10 +156,12 @@ static void write_letter(struct dead_letters *round, struct wire_record record, 
         number_header(LETTER_HEADER_TIMESTAMP, texts[4], record.timestamp_ms),
         header_of(LETTER_HEADER_COPY, wire_string_from(copy)),
     };
-    wire_record_remove_headers(&record, round->delays ? is_unfit_for_delay : is_of_earlier_letter,
-                               &round->headers);
+    size_t position = wire_writer_length(&round->batch.writer);
+    wire_record_remove_headers(&record, round->is_left_out, &round->headers);
     wire_batch_writer_add_record(&round->batch, &record, headers,
                                  sizeof headers / sizeof headers[0]);
+    round->stays_uncompressed |=
+        wire_writer_length(&round->batch.writer) - position > round->record_bytes_max;
     letter->outcome = SHARE_DEAD_LETTER;
 }
 
@@ -239,7 +249,8 @@ static void read_ended(struct record_read *read, enum wire_error error)
     }
     wire_writer_free(&round->headers);
     if (is_wanted && round->batch.record_count > 0) {
-        round->append.batch = wire_batch_writer_compress(&round->batch, round->compression);
+        round->append.batch = wire_batch_writer_compress_fast(
+            &round->batch, round->stays_uncompressed ? WIRE_COMPRESSION_NONE : round->compression);
         append_start(round->share->shard, &round->append);
         return;
     }
@@ -298,7 +309,10 @@ static void start_round(struct dead_letters *round, const struct cluster_topic *
     round->copies_records = copies_records;
     round->needs_keys = topic->rules.needs_keys ||
                         cluster_delay_limits(share->shard->metadata, &topic->id).needs_key;
-    round->delays = topic->rules.delays;
+    round->is_left_out = !topic->rules.delays        ? is_of_earlier_letter
+                         : topic->rules.delay_ms > 0 ? is_unfit_for_fixed_delay
+                                                     : is_unfit_for_delay;
+    round->record_bytes_max = topic->rules.record_bytes_max;
     round->bytes_max = (size_t)topic->rules.message_bytes_max;
     round->append =
         (struct append){.topic_id = topic->id,

@@ -31,6 +31,12 @@ struct steady_clock {
     int64_t lasting_ms;  /* the part of this jump that every reading has shown; 0: no jump */
 };
 
+/* Returns the time without a jump that does not count yet. */
+static inline int64_t steady_clock_ms(const struct steady_clock *clock, uint64_t now_ns)
+{
+    return (int64_t)(now_ns / AGE_CLOCK_NS_A_MS) + clock->lead_ms;
+}
+
 /* The caller asks at least every few seconds. */
 static inline struct time_range steady_clock_read(struct steady_clock *clock, int64_t wall_ms,
                                                   uint64_t now_ns)
@@ -48,7 +54,7 @@ static inline struct time_range steady_clock_read(struct steady_clock *clock, in
         *clock = (struct steady_clock){clock->lead_ms + clock->lasting_ms,
                                        now_ns + AGE_CLOCK_PATIENCE_NS, 0};
     }
-    int64_t steady_ms = monotonic_ms + clock->lead_ms;
+    int64_t steady_ms = steady_clock_ms(clock, now_ns);
     return steady_ms < wall_ms ? (struct time_range){steady_ms, wall_ms + 1}
                                : (struct time_range){wall_ms, steady_ms + 1};
 }

@@ -213,6 +213,7 @@ void streams_configure(struct streams_topology *topology)
     if (lacks(topology, false)) {
         topology->status = STREAMS_MISSING_SOURCE_TOPICS;
     } else if (!size_topics(topology, true) && !size_topics(topology, false)) {
+        (void)size_topics(topology, true); /* words the detail by the present rule */
         topology->status = STREAMS_INCORRECTLY_PARTITIONED_TOPICS;
     } else {
         topology->status = lacks(topology, true) ? STREAMS_MISSING_INTERNAL_TOPICS : STREAMS_READY;

@@ -159,6 +159,8 @@ static void near_misses_are_noted(void **state)
     }
     check(ENTERS_AS_NEAR_MISS, "deliver-at=3600000;", "deliver-at=1893459600000;");
     check(ENTERS_AS_NEAR_MISS, "deliver-at=20300102;", "deliver-at=1893542400000;");
+    check(ENTERS_AS_NEAR_MISS, "deliver-at=20330131;", "deliver-at=1925078400000;");
+    check(ENTERS_AS_NEAR_MISS, "deliver-at=203001310800;", "deliver-at=203001310800;");
     check(ENTERS_AS_NEAR_MISS, "deliver-at=10000101;", "deliver-at=1893466000101;");
     check(ENTERS, "x-delay=1;deliver-at=1;", "x-delay=1;deliver-at=1;");
     check_value(DELAY_HEADER_AT, "1970-01-02T00:00:00Z", NULL);
