@@ -92,8 +92,8 @@ static inline bool avro_record_fits(size_t steps, int depth, struct schema_error
 {
     return (steps <= SCHEMA_STEPS_MAX ||
             schema_fail_limit(error, "the number of steps for the record", SCHEMA_STEPS_MAX)) &&
-           (depth < SCHEMA_NESTING_MAX ||
-            schema_fail_limit(error, "the nesting of the record", SCHEMA_NESTING_MAX));
+           (depth < SCHEMA_JSON_NESTING_MAX ||
+            schema_fail_limit(error, "the nesting of the record", SCHEMA_JSON_NESTING_MAX));
 }
 
 /* The functions of struct schema_format. */

@@ -92,14 +92,18 @@ static bool name_fits(struct parser *parser, size_t length)
            schema_fail_limit(parser->error, "the length of a name", AVRO_NAME_BYTES_MAX);
 }
 
+/* Java checks namespaces only since 1.12, so those in use have hyphens, and digits first. */
 static bool check_name(struct parser *parser, const char *name, bool may_have_dots)
 {
     bool at_start = true;
     const char *next = name;
+    const char *last_dot = may_have_dots ? strrchr(name, '.') : NULL;
     for (size_t count = 1; count > 0 && *next != '\0'; next += count) {
         bool is_dot = may_have_dots && *next == '.';
         bool may_follow = is_dot || (*next >= '0' && *next <= '9');
-        count = may_follow && !at_start ? 1 : letter_bytes((const uint8_t *)next);
+        bool is_spared =
+            last_dot != NULL && next < last_dot && !is_dot && *next >= ' ' && *next <= '~';
+        count = is_spared || (may_follow && !at_start) ? 1 : letter_bytes((const uint8_t *)next);
         at_start = is_dot;
     }
     return name_fits(parser, strlen(name)) &&

@@ -20,6 +20,9 @@ static const char *const *const type_keys = enum_keys + 1;
 struct printer {
     struct schema_output output;
     bool sorted;
+    bool resolves;
+    bool is_too_deep; /* the types of references can form a chain of any length */
+    int depth;
     bool *is_printed; /* by the number of a type */
 };
 
@@ -160,7 +163,10 @@ static void put_definition(struct printer *printer, const struct avro_type *type
 static void put_type(struct printer *printer, const struct avro_type *type,
                      const struct avro_type *scope)
 {
-    if (type->is_from_reference || printer->is_printed[type->number]) {
+    if (++printer->depth > SCHEMA_JSON_NESTING_MAX && printer->resolves) {
+        printer->is_too_deep = true;
+    } else if ((type->is_from_reference && !printer->resolves) ||
+               printer->is_printed[type->number]) {
         put_string(printer, "", shorten(type->name, scope));
     } else if (type->kind >= AVRO_RECORD) {
         printer->is_printed[type->number] = true;
@@ -186,6 +192,7 @@ static void put_type(struct printer *printer, const struct avro_type *type,
             put_string(printer, "", type->name);
         }
     }
+    printer->depth--;
 }
 
 struct schema_bytes avro_print(const void *parsed, enum schema_form form)
@@ -193,9 +200,14 @@ struct schema_bytes avro_print(const void *parsed, enum schema_form form)
     const struct avro_schema *schema = parsed;
     struct printer printer = {
         .sorted = form == SCHEMA_NORMALIZED,
+        .resolves = form == SCHEMA_RESOLVED,
         .is_printed = memory_allocate_zeroed(schema->type_count * sizeof(bool)),
     };
     put_type(&printer, schema->root, NULL);
     memory_free(printer.is_printed);
+    if (printer.is_too_deep) {
+        memory_free(printer.output.bytes.data);
+        return avro_print(parsed, SCHEMA_PLAIN);
+    }
     return printer.output.bytes;
 }

@@ -41,6 +41,9 @@ struct schema_format {
 extern const struct schema_format schema_avro_format;
 extern const struct schema_format schema_json_format;
 
+void json_schema_reads_leniently(const void *reader, const void *writer,
+                                 struct schema_reasons *reasons);
+
 /* Provides a format that is not linked into the program.  Until then, schema_parse() refuses the
  * type.  The table must stay valid. */
 void schema_format_install(enum schema_type type, const struct schema_format *format);

@@ -232,7 +232,8 @@ static unsigned drafts_of(const char *uri)
             return 1u << i;
         }
     }
-    return strstr(uri, "json-schema.org/schema") != NULL ? DRAFT_ANY : 0;
+    /* A user's own meta-schema is never fetched, and counts as none. */
+    return strstr(uri, "json-schema.org/draft-0") == NULL ? DRAFT_ANY : 0;
 }
 
 /* Notes the node's id and anchor.  Returns the resource of its keywords, or NULL. */
@@ -443,7 +444,7 @@ static bool compile_keywords(struct compiler *compiler, struct node *node, json_
             if (!add_rule(compiler, node, *keyword, object, json_object_iter_value(at), resource)) {
                 return false;
             }
-        } else if (strncmp(name, "x-", 2) != 0) { /* the usual prefix of annotations */
+        } else if (keyword != NULL) { /* any other keyword is an annotation */
             unknown = unknown != NULL ? unknown : own(compiler, json_object());
             json_object_set(unknown, name, json_object_iter_value(at));
         }
@@ -649,7 +650,14 @@ static struct schema_bytes print(const void *parsed, enum schema_form form)
 static void reads(const void *reader, const void *writer, struct schema_reasons *reasons)
 {
     json_schema_compare(((const struct json_schema *)reader)->root,
-                        ((const struct json_schema *)writer)->root, reasons);
+                        ((const struct json_schema *)writer)->root, false, reasons);
+}
+
+void json_schema_reads_leniently(const void *reader, const void *writer,
+                                 struct schema_reasons *reasons)
+{
+    json_schema_compare(((const struct json_schema *)reader)->root,
+                        ((const struct json_schema *)writer)->root, true, reasons);
 }
 
 /* Prints a record on one line, after its validation if there is a root. */

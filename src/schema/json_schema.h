@@ -39,7 +39,7 @@ enum rule_kind {
     RULE_DEPENDENT,
     RULE_UNEVALUATED,
     RULE_DYNAMIC_REF,
-    RULE_UNKNOWN, /* all keywords that the node's draft does not define */
+    RULE_UNKNOWN, /* the keywords of other drafts, which some validators obey */
 };
 
 struct child {
@@ -78,6 +78,7 @@ struct walk {
     unsigned depth;
     struct map patterns;         /* compiled ones, by their text */
     struct map refused_patterns; /* likewise */
+    size_t pattern_bytes;        /* the memory that the compiled ones may have taken */
     char path[160];              /* the place in a record, behind the "$" */
     struct schema_error *error;  /* gets the rule that a value breaks; may be NULL */
 };
@@ -101,7 +102,7 @@ enum verdict json_schema_validate(struct walk *walk, const struct node *node, co
 enum verdict json_schema_validate_rule(struct walk *walk, const struct node *node,
                                        const struct rule *rule, const json_t *value);
 
-void json_schema_compare(const struct node *reader, const struct node *writer,
+void json_schema_compare(const struct node *reader, const struct node *writer, bool is_lenient,
                          struct schema_reasons *reasons);
 
 #endif

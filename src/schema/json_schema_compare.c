@@ -40,6 +40,7 @@ struct proof {
     struct map goals;
     struct map differing; /* pairs of nodes */
     struct goal *latest;
+    bool is_lenient; /* see schema_reads_leniently() */
     char reason[SCHEMA_MESSAGE_BYTES];
 };
 
@@ -385,6 +386,11 @@ static bool refuse_case(struct proof *proof, const struct facts *facts, const ch
 static bool accepts_part(struct proof *proof, const struct node *reader, struct facts facts,
                          const char *name, size_t index)
 {
+    bool is_any = facts.count == 0 || (facts.count == 1 && facts.nodes[0]->rules == NULL);
+    if (proof->is_lenient && name != NULL &&
+        (reader->types == 0 || (is_any && facts.types == TYPE_ANY))) {
+        return walk_spend(&proof->walk, 1);
+    }
     uintptr_t key[FACTS_MAX + 3] = {(uintptr_t)reader, facts.types, facts.count};
     size_t key_bytes = (3 + facts.count) * sizeof *key;
     memcpy(key + 3, facts.nodes, facts.count * sizeof *key);
@@ -397,7 +403,6 @@ static bool accepts_part(struct proof *proof, const struct node *reader, struct 
     }
     char *end = walk_enter(&proof->walk, name, index);
     bool is_proven = accepts(proof, reader, &facts);
-    bool is_any = facts.count == 0 || (facts.count == 1 && facts.nodes[0]->rules == NULL);
     if (!is_proven && reader->types == 0) {
         refuse(proof, "the writer allows this %s, and the reader forbids it",
                name != NULL ? "property" : "item");
@@ -512,6 +517,9 @@ static bool accepts_choice(struct proof *proof, const struct rule *rule, const s
                                    !accepts(proof, rule->children[taken].node, facts))) {
         taken = proof->walk.steps >= 0 ? taken + 1 : rule->count;
     }
+    if (proof->is_lenient && taken < rule->count) {
+        return true;
+    }
     for (size_t i = 0; rule->kind == RULE_ONE_OF && taken < rule->count && i < rule->count; i++) {
         const struct node *other = rule->children[i].node;
         if (i != taken && !excludes(proof, facts, other) && !is_other_branch(proof, facts, other)) {
@@ -576,7 +584,7 @@ static const char *changed_keyword(struct proof *proof, const struct rule *a, co
     return NULL;
 }
 
-/* Unknown keywords must stay as they are.  A node may move into a $ref or a branch, so only nodes
+/* Keywords of other drafts must not change.  A node may move into a $ref or a branch, so only nodes
  * with a type tell that such a keyword has gone. */
 static bool keeps_unknown(struct proof *proof, const struct node *reader, const struct facts *facts)
 {
@@ -593,7 +601,7 @@ static bool keeps_unknown(struct proof *proof, const struct node *reader, const 
     const char *name = changed_keyword(proof, own, former);
     name = name != NULL ? name : changed_keyword(proof, former, own);
     return name == NULL || (own != NULL && is_kept(proof, reader, RULE_UNKNOWN, facts)) ||
-           refuse(proof, "the keyword \"%.80s\" has changed, and its meaning is not known", name);
+           refuse(proof, "the keyword \"%.80s\" has changed, and belongs to another draft", name);
 }
 
 static bool accepts_rule(struct proof *proof, const struct node *reader, const struct rule *rule,
@@ -685,10 +693,10 @@ static bool accepts(struct proof *proof, const struct node *reader, const struct
     return is_proven;
 }
 
-void json_schema_compare(const struct node *reader, const struct node *writer,
+void json_schema_compare(const struct node *reader, const struct node *writer, bool is_lenient,
                          struct schema_reasons *reasons)
 {
-    struct proof proof = {.walk.steps = SCHEMA_STEPS_MAX};
+    struct proof proof = {.walk.steps = SCHEMA_STEPS_MAX, .is_lenient = is_lenient};
     arena_init(&proof.arena, GOALS_BYTES_MAX);
     struct facts facts = facts_of(&proof, writer);
     bool is_proven = accepts(&proof, reader, &facts);

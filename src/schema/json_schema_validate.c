@@ -9,10 +9,14 @@
 #include "pattern/pattern.h"
 #include "schema/json_schema.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define DEPTH_MAX 512
-#define PATTERNS_KEPT 64
+#define PATTERNS_KEPT 64 /* of the largest size; more small ones fit */
+#define BYTES_PER_INSTRUCTION 256
+#define BYTES_PER_STATE 1024 /* RE2 may keep a state for each byte of a text */
+#define REPETITION_MAX 1000L /* in one pair of braces of RE2 */
 #define PATTERN_COMPILE_STEPS 2000
 #define PATTERN_BYTES_PER_STEP 256 /* of a look-up */
 #define STEPS_PER_INSTRUCTION 4    /* of a pattern that is compiled */
@@ -56,6 +60,57 @@ void walk_end(struct walk *walk)
     map_init(&walk->patterns);
     map_free(&walk->refused_patterns);
     map_init(&walk->refused_patterns);
+    walk->pattern_bytes = 0;
+}
+
+/* Writes x{1,1024} as x{1,1000}x{0,24}.  Returns the length of the braces, or 0 if they stay. */
+static size_t split_repetition(struct schema_output *output, const char *atom, const char *braces)
+{
+    char *end;
+    long least = strtol(braces + 1, &end, 10);
+    long most = *end == ',' && end > braces + 1 ? strtol(end + 1, &end, 10) : least;
+    if (*end != '}' || least < 0 || least > most || most <= REPETITION_MAX ||
+        most > PATTERN_REPETITIONS_MAX) {
+        return 0;
+    }
+    for (; most > 0; most -= REPETITION_MAX) {
+        char counts[48];
+        long part = least < REPETITION_MAX ? least : REPETITION_MAX;
+        (void)snprintf(counts, sizeof counts, "{%ld,%ld}", part,
+                       most < REPETITION_MAX ? most : REPETITION_MAX);
+        schema_output_text(output, counts);
+        schema_output_add(output, atom, most > REPETITION_MAX ? (size_t)(braces - atom) : 0);
+        least -= part;
+    }
+    return (size_t)(end + 1 - braces);
+}
+
+/* Appends a pattern of ECMAScript in the spelling of RE2, which has no surrogates. */
+static void translate_pattern(struct schema_output *output, const char *pattern)
+{
+    const char *atom = NULL; /* the class of characters that ends here */
+    bool in_class = false;
+    for (size_t length; *pattern != '\0'; pattern += length) {
+        bool is_escape = pattern[0] == '\\' && pattern[1] != '\0';
+        length = *pattern == '{' && !in_class && atom != NULL
+                     ? split_repetition(output, atom, pattern)
+                     : 0;
+        char code[12] = "";
+        if (is_escape && pattern[1] == 'u' && strspn(pattern + 2, "0123456789abcdefABCDEF") >= 4) {
+            (void)snprintf(code, sizeof code, "\\x{%.4s}", pattern + 2);
+        }
+        if (code[0] != '\0' && (strtol(code + 3, NULL, 16) & 0xf800) != 0xd800) {
+            schema_output_text(output, code);
+            length = 6;
+        } else if (length == 0) {
+            length = is_escape ? 2 : 1;
+            schema_output_add(output, pattern, length);
+        }
+        if (!in_class) {
+            atom = strchr(is_escape ? "dDsSwW" : "[.", pattern[is_escape]) != NULL ? pattern : NULL;
+        }
+        in_class = in_class ? *pattern != ']' : *pattern == '[';
+    }
 }
 
 enum verdict walk_matches(struct walk *walk, const char *pattern, const char *text, size_t length)
@@ -64,22 +119,24 @@ enum verdict walk_matches(struct walk *walk, const char *pattern, const char *te
     if (!walk_spend(walk, bytes / PATTERN_BYTES_PER_STEP)) {
         return VERDICT_UNKNOWN;
     }
+    if (walk->patterns.count > PATTERNS_KEPT &&
+        walk->pattern_bytes > (size_t)PATTERNS_KEPT * PATTERN_MEMORY_BYTES_MAX) {
+        walk_end(walk);
+    }
     struct pattern *compiled = map_get_bytes(&walk->patterns, pattern, bytes);
     if (compiled == NULL && map_get_bytes(&walk->refused_patterns, pattern, bytes) == NULL &&
         walk_spend(walk, PATTERN_COMPILE_STEPS + bytes)) {
         struct schema_output search = {0};
         const char *problem;
         schema_output_text(&search, "(?s:.*)(?:");
-        schema_output_text(&search, pattern);
+        translate_pattern(&search, pattern);
         schema_output_text(&search, ")(?s:.*)");
         compiled =
             pattern_compile(search.bytes.data, search.bytes.length, PATTERN_FOR_UTF8, &problem);
         memory_free(search.bytes.data);
-        if (walk->patterns.count == PATTERNS_KEPT) {
-            walk_end(walk);
-        }
         if (compiled != NULL) {
             map_put_bytes(&walk->patterns, pattern, bytes, compiled);
+            walk->pattern_bytes += BYTES_PER_INSTRUCTION * pattern_steps(compiled);
             walk_spend(walk, STEPS_PER_INSTRUCTION * pattern_steps(compiled));
         } else {
             map_put_bytes(&walk->refused_patterns, pattern, bytes, walk);
@@ -90,6 +147,7 @@ enum verdict walk_matches(struct walk *walk, const char *pattern, const char *te
     if (compiled == NULL || !walk_spend(walk, 1 + length * pattern_steps(compiled) / 256)) {
         return VERDICT_UNKNOWN;
     }
+    walk->pattern_bytes += length * (BYTES_PER_STATE + sizeof(int) * pattern_steps(compiled));
     return pattern_matches(compiled, text, length) ? VERDICT_YES : VERDICT_NO;
 }
 

@@ -33,7 +33,7 @@ static bool shape_fits(const char *text, size_t length, struct schema_error *err
     size_t values = 0;
     int depth = 0;
     bool in_string = false;
-    for (size_t i = 0; i < length && depth <= SCHEMA_NESTING_MAX; i++) {
+    for (size_t i = 0; i < length && depth <= SCHEMA_JSON_NESTING_MAX; i++) {
         if (text[i] == '"') {
             in_string = !in_string;
         } else if (in_string) {
@@ -43,8 +43,8 @@ static bool shape_fits(const char *text, size_t length, struct schema_error *err
             depth += (text[i] == '[' || text[i] == '{') - (text[i] == ']' || text[i] == '}');
         }
     }
-    return (depth <= SCHEMA_NESTING_MAX ||
-            schema_fail_limit(error, "the nesting of the JSON text", SCHEMA_NESTING_MAX)) &&
+    return (depth <= SCHEMA_JSON_NESTING_MAX ||
+            schema_fail_limit(error, "the nesting of the JSON text", SCHEMA_JSON_NESTING_MAX)) &&
            (values <= SCHEMA_JSON_VALUES_MAX ||
             schema_fail_limit(error, "the number of values in the JSON text",
                               SCHEMA_JSON_VALUES_MAX));

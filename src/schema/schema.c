@@ -138,6 +138,9 @@ bool schema_warns(const struct schema *schema, struct schema_error *warning)
 
 struct schema_bytes schema_print(const struct schema *schema, enum schema_form form)
 {
+    if (form == SCHEMA_NORMALIZED_BY_CLIENT && schema->type != SCHEMA_PROTOBUF) {
+        form = SCHEMA_NORMALIZED;
+    }
     return adopt(schema, schema->format->print(schema->parsed, form));
 }
 
@@ -153,6 +156,18 @@ bool schema_reads(const struct schema *reader, const struct schema *writer,
     }
     for (size_t i = 0; i < reasons->count; i++) {
         make_plain(reasons->messages[i]);
+    }
+    return reasons->count == 0;
+}
+
+bool schema_reads_leniently(const struct schema *reader, const struct schema *writer,
+                            struct schema_reasons *reasons)
+{
+    if (!schema_reads(reader, writer, reasons) && reader->type == SCHEMA_JSON &&
+        writer->type == SCHEMA_JSON) {
+        reasons->count = 0;
+        json_schema_reads_leniently(reader->parsed, writer->parsed, reasons);
+        make_plain(reasons->messages[0]);
     }
     return reasons->count == 0;
 }

@@ -24,7 +24,8 @@ extern "C" {
 enum {
     SCHEMA_TEXT_BYTES_MAX = 1 << 20,    /* of one text */
     SCHEMA_TOTAL_BYTES_MAX = 4 << 20,   /* of a text and its references */
-    SCHEMA_NESTING_MAX = 64,            /* of brackets in a text, and of values in a record */
+    SCHEMA_NESTING_MAX = 64,            /* of Protobuf, and of a chain of $refs */
+    SCHEMA_JSON_NESTING_MAX = 256,      /* of schemas and records in Avro and JSON */
     SCHEMA_REFERENCES_MAX = 100,        /* direct and indirect ones */
     SCHEMA_STEPS_MAX = 2000000,         /* of one comparison */
     SCHEMA_RECORD_BYTES_MAX = 16 << 20, /* of a record, as payload and as JSON */
@@ -38,6 +39,11 @@ enum schema_form {
     SCHEMA_PLAIN,      /* the text that a registry stores */
     SCHEMA_NORMALIZED, /* the same under normalize=true */
     SCHEMA_SERIALIZED, /* Protobuf: a FileDescriptorProto in base64; others: as SCHEMA_PLAIN */
+    SCHEMA_RESOLVED,   /* Avro: with the types of references written out; others: as SCHEMA_PLAIN */
+    /* Replaces SCHEMA_NORMALIZED for the schema of a request with normalize=true in its query, but
+     * not for a stored schema or a config.  A Java client that asks so leaves the map entries of
+     * its Protobuf text out of the message indexes. */
+    SCHEMA_NORMALIZED_BY_CLIENT,
 };
 
 struct schema_text {
@@ -91,6 +97,10 @@ struct schema_bytes schema_print(const struct schema *schema, enum schema_form f
  */
 bool schema_reads(const struct schema *reader, const struct schema *writer,
                   struct schema_reasons *reasons);
+/* Does the same under compatibilityPolicy LENIENT, which differs only for JSON Schema: a writer
+ * sends only properties that it describes, a reader skips others, and oneOf counts as anyOf. */
+bool schema_reads_leniently(const struct schema *reader, const struct schema *writer,
+                            struct schema_reasons *reasons);
 
 /* Converts a payload to one line of JSON.  The payload is what follows the schema's id in a key or
  * value; for Protobuf it begins with the message indexes.  Returns false and fills *error when the

@@ -126,6 +126,7 @@ static void invalid_schemas_are_refused_with_the_cause(void **state)
         {"[`int`,`int`]", "'int' occurs twice"},
         {"[[]]", "branch of a union"},
         {RECORD("a..R", ""), "'a..R' is invalid"},
+        {RECORD("a.b-c", ""), "is invalid"},
         {RECORD("int", ""), "defined already"},
         {RECORD("R", FIELD("x", RECORD("R", ""))), "defined already"},
         {"[" FIXED("1") "," MAP(FIXED("2")) "]", "defined already"},
@@ -170,6 +171,9 @@ static void types_of_references_are_known_and_printed_by_name(void **state)
     memory_free(inner);
     memory_free(outer);
     expect_text(schema_print(schema, SCHEMA_PLAIN), "[`a.Outer`,`a.E`]");
+    expect_text(schema_print(schema, SCHEMA_RESOLVED),
+                "[" RECORD("Outer`,`namespace`:`a",
+                           FIELD("i", RECORD("Inner", FIELD("e", ENUM("[`A`]"))))) ",`a.E`]");
     struct schema_bytes json;
     assert_true(schema_decode(schema, BYTES("\0\0"), &json, &error));
     expect_text(json, "{`a.Outer`:{`i`:{`e`:`A`}}}");
@@ -381,7 +385,7 @@ static void texts_beyond_a_limit_are_refused(void **state)
 {
     (void)state;
     expect_too_large(built("`int`", " ", SCHEMA_TEXT_BYTES_MAX, ""), "size of a schema");
-    expect_too_large(built("[`\\``,", "[", SCHEMA_NESTING_MAX, ""), "nesting");
+    expect_too_large(built("[`\\``,", "[", SCHEMA_JSON_NESTING_MAX, ""), "nesting");
     expect_too_large(built("{`type`:`fixed`,`size`:1,`name`:`", "n", 513, "`}"),
                      "length of a name");
     /* Each level of the default tries two records, and the innermost value fits none. */
@@ -450,9 +454,22 @@ static void types_have_the_names_of_the_registry(void **state)
     expect_part(error.message, "not loaded");
 }
 
+static void deep_records_and_loose_namespaces_are_taken(void **state)
+{
+    (void)state;
+    char *opened =
+        built("", "{`type`:`record`,`name`:`shop-db.#.R`,`fields`:[{`name`:`x`,`type`:[`null`,", 60,
+              "`int`");
+    char *text = built(opened, "]}]}", 60, "");
+    expect_verdict(text, text, NULL);
+    memory_free(text);
+    memory_free(opened);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(deep_records_and_loose_namespaces_are_taken),
         cmocka_unit_test(schemas_are_printed_as_java_prints_them),
         cmocka_unit_test(invalid_schemas_are_refused_with_the_cause),
         cmocka_unit_test(types_of_references_are_known_and_printed_by_name),

@@ -255,9 +255,11 @@ static const struct pair {
     /* Keywords that are not understood */
     {"{'type':'integer','unit':'ms'}", "{'type':'number','unit':'ms'}", NULL},
     {"{'type':'integer','unit':'ms'}", "{'anyOf':[{'type':'integer','unit':'ms'}," TEXT "]}", NULL},
-    {"{'type':'integer','unit':'ms'}", "{'type':'integer','unit':'s'}", "'unit' has changed"},
-    {"{'type':'string','nullable':true}", TEXT, "'nullable' has changed"},
-    {"{'enum':[1]}", "{'enum':[1,2],'unit':'s'}", "'unit' has changed"},
+    {"{'type':'integer','unit':'ms'}", "{'type':'integer','unit':'s'}", NULL},
+    {"{'type':'string','nullable':true}", TEXT, NULL},
+    {"{" DRAFT_4 "'const':1}", "{" DRAFT_4 "'const':2}", "'const' has changed"},
+    {NUMBER, "{'$schema':'https://shop.example/meta#','type':'integer'}", "a fraction"},
+    {"{'enum':[1]}", "{'enum':[1,2],'unit':'s'}", NULL},
     {"{'unevaluatedProperties':false}", "{'unevaluatedProperties':false,'title':'a'}", NULL},
     {"{'unevaluatedProperties':false,'properties':{'a':true}}", "{'unevaluatedProperties':false}",
      "'unevaluatedProperties'"},
@@ -403,6 +405,10 @@ static void records_are_validated_when_written(void **state)
         {"{'exclusiveMaximum':1}", "1.0", "'exclusiveMaximum'"},
         {"{'multipleOf':0.01}", "19.99", NULL},
         {"{'pattern':'b$'}", "'a\\nb'", NULL},
+        {"{'pattern':'^[\\\\u0041-Z]$'}", "'B'", NULL},
+        {"{'pattern':'^\\\\u0041$'}", "'B'", "'pattern'"},
+        {"{'pattern':'^[a-z]{1,1024}$'}", "'b'", NULL},
+        {"{'pattern':'^[a-z]{1,1024}$'}", "'B'", "'pattern'"},
         {"{'pattern':'^b'}", "'ab'", "'pattern'"},
         {"{'pattern':'^(?!a)','format':'date'}", "'ab'", NULL},
         {"{'uniqueItems':true}", "[{'a':1,'b':2},{'b':2.0,'a':1}]", "'uniqueItems'"},
@@ -446,9 +452,52 @@ static void a_record_is_decoded_even_if_it_breaks_its_schema(void **state)
     schema_free(schema);
 }
 
+static void the_lenient_policy_compares_only_described_properties(void **state)
+{
+    (void)state;
+    static const struct pair rows[] = {
+        {OPEN("'a':" TEXT), OPEN("'a':" TEXT ",'b':" TEXT), NULL},
+        {OPEN("'a':" TEXT), CLOSED(""), NULL},
+        {"{'oneOf':[" OPEN("'a':" TEXT) "]}",
+         "{'oneOf':[" OPEN("'a':" TEXT) "," OPEN("'b':" TEXT) "]}", NULL},
+        {OPEN("'a':" TEXT), OPEN("'a':" NUMBER), "$.a"},
+        {OPEN(""), TAGGED("a"), "'required'"},
+        {"{'oneOf':[" TAGGED("a") "," TAGGED("b") "]}", "{'oneOf':[" TAGGED("a") "]}", "'oneOf'"},
+    };
+    for (const struct pair *row = rows; row < rows + COUNT(rows); row++) {
+        struct schema *reader = parse(row->reader);
+        struct schema *writer = parse(row->writer);
+        struct schema_reasons reasons;
+        expect(row->reader,
+               schema_reads_leniently(reader, writer, &reasons) ? NULL : reasons.messages[0],
+               row->reason);
+        expect_reads(row->reader, reader, writer, "$");
+    }
+}
+
+static void many_small_patterns_stay_compiled(void **state)
+{
+    (void)state;
+    char *text = repeat("{'items':{'allOf':[", 200, "{'pattern':'E|##'},", "true]}}");
+    for (int i = 0; i < 200; i++) {
+        *strchr(text, '#') = (char)('a' + i / 26);
+        *strchr(text, '#') = (char)('a' + i % 26);
+    }
+    char *record = repeat("[", 100, "\"EUR\",", "1]");
+    struct schema *schema = parse(text);
+    struct schema_bytes payload;
+    assert_true(schema_encode(schema, NULL, record, strlen(record), &payload, &error));
+    schema_free(schema);
+    memory_free(payload.data);
+    memory_free(record);
+    memory_free(text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_lenient_policy_compares_only_described_properties),
+        cmocka_unit_test(many_small_patterns_stay_compiled),
         cmocka_unit_test(printing_drops_white_space_and_keeps_numbers),
         cmocka_unit_test(invalid_schemas_are_refused_with_their_keyword),
         cmocka_unit_test(a_reader_must_accept_all_that_the_writer_allows),
