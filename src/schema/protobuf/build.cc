@@ -174,6 +174,27 @@ static void check_option_list(builder &state, const pb::Message &options,
     }
 }
 
+static void interpret_debug_redact(pb::Message &options, const pb::FieldDescriptor *list)
+{
+    const pb::Reflection &reflection = *options.GetReflection();
+    int count = reflection.FieldSize(options, list);
+    for (int i = 0; i < count; i++) {
+        const auto &option = dynamic_cast<const pb::UninterpretedOption &>(
+            reflection.GetRepeatedMessage(options, list, i));
+        const std::string &value = option.identifier_value();
+        if (option.name_size() == 1 && !option.name(0).is_extension() &&
+            option.name(0).name_part() == "debug_redact" && (value == "true" || value == "false")) {
+            reflection.MutableUnknownFields(&options)->AddVarint(debug_redact_number(options),
+                                                                 value == "true");
+            for (int later = i + 1; later < count; later++) {
+                reflection.SwapElements(&options, list, later - 1, later);
+            }
+            reflection.RemoveLast(&options, list);
+            return;
+        }
+    }
+}
+
 /* The linker would write an error for each pair of ranges, and for each field in each range.
  * beyond: 1 if the end of a range is the number behind it, as in messages. */
 template <typename... lists>
@@ -208,6 +229,9 @@ static void check_part(builder &state, pb::Message &part, const std::string &nam
         check_limit(message->reserved_range_size() + message->extension_range_size(), LIST_MAX,
                     "the number of ranges in a message");
         check_ranges(name, 1, message->reserved_range(), message->extension_range());
+        if (is_text && message->options().map_entry()) { /* a written option is not yet read */
+            state.schema.hidden_entries.insert(name);
+        }
         state.fields_max = std::max<size_t>(state.fields_max, message->field_size());
         state.effort.reserved_names_max =
             std::max<size_t>(state.effort.reserved_names_max, message->reserved_name_size());
@@ -223,6 +247,9 @@ static void check_part(builder &state, pb::Message &part, const std::string &nam
         throw refusal{no_range_options};
     } else if (auto *list = part.GetDescriptor()->FindFieldByName("uninterpreted_option")) {
         check_option_list(state, part, list);
+        if (is_text && debug_redact_number(part) != 0) {
+            interpret_debug_redact(part, list);
+        }
     }
 }
 
@@ -265,6 +292,7 @@ static const pb::FileDescriptor *add_file(builder &state, const std::string &nam
     pb::FileDescriptorProto file;
     bool is_text = text.find_first_of(";{") != std::string::npos;
     is_text ? read_text(text, file) : read_base64(text, file);
+    state.schema.was_text |= is_text && name == own_name;
     file.set_name(name);
     file.clear_source_code_info();
     state.uses_meta = false;

@@ -47,11 +47,13 @@ static void *parse(schema_text text, const schema_text *references, size_t count
     std::unique_ptr<protobuf_schema> schema;
     bool is_parsed = attempt(error, [&] {
         schema = protobuf_build(text, references, count);
-        std::string printed = protobuf_print_text(*schema, false);
+        std::string printed = protobuf_print_text(*schema, SCHEMA_PLAIN);
+        bool was_text = schema->was_text;
         if (printed != std::string_view(text.text, text.length)) {
             schema = protobuf_build({nullptr, printed.data(), printed.size()}, references, count);
-            printed = protobuf_print_text(*schema, false);
+            printed = protobuf_print_text(*schema, SCHEMA_PLAIN);
         }
+        schema->was_text = was_text;
         schema->plain_text = std::move(printed);
     });
     return is_parsed ? schema.release() : nullptr;
@@ -66,9 +68,10 @@ static void release(void *parsed) noexcept
 static schema_bytes print(const void *parsed, schema_form form) noexcept
 {
     const protobuf_schema &schema = schema_of(parsed);
-    return bytes_of(form == SCHEMA_SERIALIZED   ? protobuf_print_base64(schema)
-                    : form == SCHEMA_NORMALIZED ? protobuf_print_text(schema, true)
-                                                : schema.plain_text);
+    bool is_sorted = form == SCHEMA_NORMALIZED || form == SCHEMA_NORMALIZED_BY_CLIENT;
+    return bytes_of(form == SCHEMA_SERIALIZED ? protobuf_print_base64(schema)
+                    : is_sorted               ? protobuf_print_text(schema, form)
+                                              : schema.plain_text);
 }
 
 static void reads(const void *reader, const void *writer, schema_reasons *reasons) noexcept

@@ -253,6 +253,9 @@ static void fill(const name_finder &names, pb::MessageFactory &factory, const op
     pb::UnknownFieldSet scalars; /* one for each custom option */
     scalars.Swap(&values);
     int next = 0;
+    if (!scalars.empty() && scalars.field(0).number() == debug_redact_number(linked)) {
+        values.AddField(scalars.field(next++));
+    }
     for (const pb::UninterpretedOption &option : site.written) {
         field_list path = path_of(names, site, option);
         int number = path[0]->number();

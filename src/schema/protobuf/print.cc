@@ -5,6 +5,9 @@
  *
  * libprotobuf's DebugString() does not serve: it moves nested messages in front of maps, and so
  * changes the message indexes by which records name their types.
+ *
+ * A map entry that counts in these indexes is written out if a message follows it.  Any other
+ * becomes map<,>, so texts differ where they count differently.
  */
 #include "schema/protobuf/protobuf.h"
 
@@ -17,6 +20,7 @@ using text_list = std::vector<std::string>;
 struct printer {
     const protobuf_schema &schema;
     bool normalized;
+    bool folds_all_maps;
     std::string text = "";
     std::string indent = "";
     size_t cost = 0;
@@ -137,6 +141,13 @@ static text_list options_of(printer &out, const pb::Message &options, const std:
     const pb::Descriptor *type = out.schema.pool.FindMessageTypeByName(options.GetTypeName());
     auto known =
         protobuf_unpack(out.schema, type ? type : options.GetDescriptor(), bytes, out.cost);
+    pb::UnknownFieldSet &unknown = *known->GetReflection()->MutableUnknownFields(known.get());
+    if (unknown.field_count() == 1 && unknown.field(0).number() == debug_redact_number(options) &&
+        unknown.field(0).type() == pb::UnknownField::TYPE_VARINT) {
+        result.emplace_back(unknown.field(0).varint() != 0 ? "debug_redact = true"
+                                                           : "debug_redact = false");
+        unknown.Clear();
+    }
     for (const pb::FieldDescriptor *field : fields_of(*known)) {
         std::string name =
             field->is_extension() ? option_name(out, field->full_name(), scope) : field->name();
@@ -184,6 +195,36 @@ std::string protobuf_type_name(const pb::FieldDescriptor *field)
     return field->enum_type() ? "." + field->enum_type()->full_name() : field->type_name();
 }
 
+/* Returns whether map<,> stands for this nested message. */
+static bool is_folded(const printer &out, const pb::Descriptor *type)
+{
+    bool is_entry = type->options().map_entry();
+    if (!is_entry || out.folds_all_maps || !out.schema.counts(type)) {
+        return is_entry;
+    }
+    const pb::Descriptor *outer = type->containing_type();
+    int last = outer->nested_type_count() - 1;
+    while (last > type->index() && outer->nested_type(last)->options().map_entry()) {
+        last--;
+    }
+    return last == type->index();
+}
+
+static void check_map_entries(const pb::Descriptor *message)
+{
+    std::vector<int> uses(message->nested_type_count());
+    for (int i = 0; i < message->field_count(); i++) {
+        if (message->field(i)->is_map()) {
+            uses.at(message->field(i)->message_type()->index())++;
+        }
+    }
+    for (int i = 0; i < message->nested_type_count(); i++) {
+        if (message->nested_type(i)->options().map_entry() && uses[i] != 1) {
+            throw refusal{message->full_name() + ": each map entry must belong to one map field"};
+        }
+    }
+}
+
 static void print_field(printer &out, const pb::FieldDescriptor *field)
 {
     text_list options = options_of(out, field->options(), field->full_name());
@@ -199,13 +240,16 @@ static void print_field(printer &out, const pb::FieldDescriptor *field)
                                                                    : without_plus(value);
         options.insert(options.begin(), "default = " + value);
     }
-    const char *label = field->is_map()                 ? ""
+    bool names_entry = field->is_map() && !is_folded(out, field->message_type());
+    std::string type =
+        names_entry ? "." + field->message_type()->full_name() : protobuf_type_name(field);
+    const char *label = field->is_map() && !names_entry ? ""
                         : field->is_repeated()          ? "repeated "
                         : field->is_required()          ? "required "
                         : field->has_optional_keyword() ? "optional "
                                                         : "";
-    out.line(label + protobuf_type_name(field) + " " + field->name() + " = " +
-             std::to_string(field->number()) + in_brackets(options));
+    out.line(label + type + " " + field->name() + " = " + std::to_string(field->number()) +
+             in_brackets(options));
 }
 
 /* Lists the fields or values of a definition.  Normalizing sorts those from first_sorted on. */
@@ -296,6 +340,7 @@ static void print_oneof(printer &out, const pb::OneofDescriptor *oneof)
 
 static void print_message(printer &out, const pb::Descriptor *message)
 {
+    check_map_entries(message);
     out.open("message " + message->name());
     print_options(out, message->options(), message->full_name());
     print_reserved(out, message, 1, pb::FieldDescriptor::kMaxNumber);
@@ -303,14 +348,14 @@ static void print_message(printer &out, const pb::Descriptor *message)
     int next = 0;
     int nested_count = message->nested_type_count();
     auto print_nested_up_to_map = [&] {
-        for (; next < nested_count && !message->nested_type(next)->options().map_entry(); next++) {
+        for (; next < nested_count && !is_folded(out, message->nested_type(next)); next++) {
             print_message(out, message->nested_type(next));
         }
     };
     std::vector<bool> is_printed(message->oneof_decl_count());
     for (auto *field : members_of(out, message, message->field_count(), &pb::Descriptor::field)) {
         const pb::OneofDescriptor *oneof = field->real_containing_oneof();
-        if (field->is_map()) {
+        if (field->is_map() && is_folded(out, field->message_type())) {
             print_nested_up_to_map();
             next++;
         }
@@ -322,9 +367,6 @@ static void print_message(printer &out, const pb::Descriptor *message)
         }
     }
     print_nested_up_to_map();
-    if (next != nested_count) {
-        throw refusal{message->full_name() + ": each map entry must belong to one map field"};
-    }
     for (int i = 0; i < message->extension_range_count(); i++) {
         const pb::Descriptor::ExtensionRange *range = message->extension_range(i);
         out.line("extensions " +
@@ -350,10 +392,11 @@ static void print_service(printer &out, const pb::ServiceDescriptor *service)
     out.close();
 }
 
-std::string protobuf_print_text(const protobuf_schema &schema, bool normalized)
+std::string protobuf_print_text(const protobuf_schema &schema, schema_form form)
 {
     const pb::FileDescriptor *file = schema.file;
-    printer out = {schema, normalized};
+    bool normalized = form != SCHEMA_PLAIN;
+    printer out = {schema, normalized, form == SCHEMA_NORMALIZED_BY_CLIENT && schema.was_text};
     out.line("syntax = " + quote(pb::FileDescriptor::SyntaxName(file->syntax())) + ";");
     if (!file->package().empty()) {
         out.line("package " + file->package() + ";");
@@ -388,6 +431,15 @@ std::string protobuf_print_base64(const protobuf_schema &schema)
     pb::FileDescriptorProto file;
     schema.file->CopyTo(&file);
     schema.file->CopyJsonNameTo(&file); /* as protoc does; some runtimes rely on it */
+    /* Readers of a descriptor count every entry, so those that must not count go to the end. */
+    protobuf_visit(file, file.package(), [&](pb::Message &part, const std::string &name) {
+        if (auto *message = dynamic_cast<pb::DescriptorProto *>(&part)) {
+            auto &nested = *message->mutable_nested_type();
+            std::stable_partition(nested.pointer_begin(), nested.pointer_end(), [&](auto *inner) {
+                return schema.hidden_entries.count(name + "." + inner->name()) == 0;
+            });
+        }
+    });
     std::string text;
     pb::Base64Escape(file.SerializePartialAsString(), &text);
     return text;

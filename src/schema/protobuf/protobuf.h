@@ -18,6 +18,7 @@
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/dynamic_message.h>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,8 +36,16 @@ struct protobuf_schema {
     pb::DescriptorPool pool;
     mutable pb::DynamicMessageFactory factory; /* has its own lock */
     const pb::FileDescriptor *file = nullptr;
-    bool defines_google_types = false; /* in a user's file */
+    bool defines_google_types = false;    /* in a user's file */
+    std::set<std::string> hidden_entries; /* the messages that map<,> defines, by full name */
+    bool was_text = false;                /* not a descriptor */
     std::string plain_text;
+
+    /* Message indexes count the messages that a text or a descriptor has written out. */
+    bool counts(const pb::Descriptor *type) const
+    {
+        return !type->options().map_entry() || hidden_entries.count(type->full_name()) == 0;
+    }
 };
 
 struct refusal {
@@ -69,6 +78,14 @@ inline std::string outer_scope(const std::string &name)
     return name.substr(0, dot != std::string::npos ? dot : 0);
 }
 
+/* Returns the number of debug_redact in these options, or 0.  The library is older than the
+ * option, and keeps it as an unknown field. */
+inline int debug_redact_number(const pb::Message &options)
+{
+    const std::string &type = options.GetDescriptor()->name();
+    return type == "FieldOptions" ? 16 : type == "EnumValueOptions" ? 3 : 0;
+}
+
 /* Visits the messages in the fields of a message. */
 template <typename visitor> void for_each_child(pb::Message &message, visitor visit)
 {
@@ -99,7 +116,7 @@ std::unique_ptr<protobuf_schema> protobuf_build(schema_text text, const schema_t
 /* Returns the text of a file of google/type or confluent, or an empty text. */
 std::string protobuf_builtin_text(const std::string &name);
 
-std::string protobuf_print_text(const protobuf_schema &schema, bool normalized);
+std::string protobuf_print_text(const protobuf_schema &schema, schema_form form);
 std::string protobuf_print_base64(const protobuf_schema &schema);
 /* Returns the type as the text has it: int32, .shop.Order, map<string, int32>. */
 std::string protobuf_type_name(const pb::FieldDescriptor *field);

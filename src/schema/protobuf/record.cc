@@ -173,16 +173,29 @@ static int read_index(byte_reader &input)
     return input.ReadVarint32(&zigzag) && zigzag % 2 == 0 ? static_cast<int>(zigzag / 2) : INT_MAX;
 }
 
-/* Returns the message that the indexes name, and takes them off the payload. */
-static const pb::Descriptor *take_indexes(const pb::FileDescriptor *file, std::string_view &payload)
+/* An index beyond the counted messages comes from a writer that counts hidden entries too. */
+static const pb::Descriptor *nested_at(const protobuf_schema &schema, const pb::Descriptor *outer,
+                                       int index)
 {
+    for (int i = 0, counted = 0; i < outer->nested_type_count(); i++) {
+        if (schema.counts(outer->nested_type(i)) && counted++ == index) {
+            return outer->nested_type(i);
+        }
+    }
+    return outer->nested_type(index);
+}
+
+/* Returns the message that the indexes name, and takes them off the payload. */
+static const pb::Descriptor *take_indexes(const protobuf_schema &schema, std::string_view &payload)
+{
+    const pb::FileDescriptor *file = schema.file;
     byte_reader input(payload);
     const pb::Descriptor *type = nullptr;
     int count = read_index(input);
     for (int level = 0; level == 0 || level < count; level++) {
         int index = count > 0 ? read_index(input) : 0;
         if (index < (type ? type->nested_type_count() : file->message_type_count())) {
-            type = type ? type->nested_type(index) : file->message_type(index);
+            type = type ? nested_at(schema, type, index) : file->message_type(index);
             continue;
         }
         /* The serializer of KafkaJS writes no indexes, so its payloads begin with a field. */
@@ -197,7 +210,7 @@ static const pb::Descriptor *take_indexes(const pb::FileDescriptor *file, std::s
     return type;
 }
 
-static std::string indexes_of(const pb::Descriptor *type)
+static std::string indexes_of(const protobuf_schema &schema, const pb::Descriptor *type)
 {
     auto zigzag = [](int number) {
         uint8_t bytes[5];
@@ -207,7 +220,11 @@ static std::string indexes_of(const pb::Descriptor *type)
     std::string indexes;
     int count = 0;
     for (; type != nullptr; type = type->containing_type(), count++) {
-        indexes.insert(0, zigzag(type->index()));
+        int index = type->index();
+        for (int i = 0; type->containing_type() != nullptr && i < type->index(); i++) {
+            index -= !schema.counts(type->containing_type()->nested_type(i));
+        }
+        indexes.insert(0, zigzag(index));
     }
     return indexes == zigzag(0) ? indexes : zigzag(count) + indexes;
 }
@@ -262,7 +279,7 @@ static std::string convert(const protobuf_schema &schema, const pb::Descriptor *
 
 std::string protobuf_decode(const protobuf_schema &schema, std::string_view payload)
 {
-    const pb::Descriptor *type = take_indexes(schema.file, payload);
+    const pb::Descriptor *type = take_indexes(schema, payload);
     check_convertible(schema);
     return convert(schema, type, repack(schema, type, payload, true), false);
 }
@@ -290,5 +307,5 @@ std::string protobuf_encode(const protobuf_schema &schema, const char *message,
     check_convertible(schema);
     check_nesting(json);
     std::string bytes = convert(schema, type, std::string(json), true);
-    return indexes_of(type) + repack(schema, type, bytes, false);
+    return indexes_of(schema, type) + repack(schema, type, bytes, false);
 }

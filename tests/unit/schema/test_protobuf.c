@@ -176,7 +176,7 @@ static void test_messages_keep_their_indexes_among_maps(void **state)
                               "  message A {\n  }\n"
                               "}\n"
                               "\nmessage Y {\n}\n";
-    assert_prints(text, text);
+    assert_form(text, SCHEMA_PLAIN, text);
     assert_form(text, SCHEMA_NORMALIZED, text);
     /* Confluent's registry prints a map in this way. */
     assert_prints(PROTO3 "message M { repeated XEntry x = 1; message XEntry {"
@@ -214,6 +214,12 @@ static void test_custom_options_have_one_spelling(void **state)
                   "(confluent.field_meta).tags = 'PII', (confluent.field_meta).doc = 'd']; }",
                   PROTO3 "import \"confluent/meta.proto\";\n\nmessage M {\n  int32 f = 1 ["
                          "(confluent.field_meta) = { doc: \"d\", tags: [\"PII\"] }];\n}\n");
+    assert_prints(
+        PROTO3 "message M { int32 f = 1 [(confluent.field_meta) = { doc: 'd' },"
+               "debug_redact = true, (confluent.field_meta).tags = 't']; }",
+        PROTO3
+        "import \"confluent/meta.proto\";\n\nmessage M {\n  int32 f = 1 ["
+        "debug_redact = true, (confluent.field_meta) = { doc: \"d\", tags: [\"t\"] }];\n}\n");
     /* Kafka Connect leaves the import out, and the package hides the name "confluent". */
     assert_prints(PROTO3 "package io.confluent; option (confluent.file_meta) = { params: ["
                          "{ value: '2', key: 'b' }, { key: 'a', value: '1' }] };",
@@ -561,7 +567,7 @@ static void test_records_carry_the_indexes_of_their_message(void **state)
     assert_record(schema, "p.A", "{\"theId\":\"7\",\"list\":[1,2],\"at\":\"1970-01-01T00:00:09Z\"}",
                   BYTES("\0\x08\x07\x12\x02\x01\x02\x2a\x02\x08\x09"));
     assert_record(schema, "B", "{\"m\":{\"k\":true}}", BYTES("\2\2\x0a\x05\x0a\x01k\x10\x01"));
-    assert_record(schema, "B.C", "{\"b\":\"/w==\"}", BYTES("\4\2\2\x0a\x01\xff"));
+    assert_record(schema, "B.C", "{\"b\":\"/w==\"}", BYTES("\4\2\0\x0a\x01\xff"));
     assert_record(schema, NULL, "{\"any\":{\"@type\":\"type.googleapis.com/p.A\",\"theId\":\"1\"}}",
                   BYTES("\0\x32\x1d\x0a\x17type.googleapis.com/p.A\x12\x02\x08\x01"));
     /* Equal keys must give equal bytes, to reach the same partition. */
@@ -582,6 +588,30 @@ static void test_records_carry_the_indexes_of_their_message(void **state)
     schema_free(schema);
 }
 
+static void test_an_index_names_one_message_in_every_form(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {
+        PROTO3 "message M { map<bool, bool> x = 1; message A { bool a = 1; } message B {} }",
+        PROTO3 "message M { repeated XEntry x = 1; message XEntry { option map_entry = true;"
+               "bool key = 1; bool value = 2; } message A { bool a = 1; } message B {} }"};
+    for (size_t is_written = 0; is_written < 2; is_written++) {
+        struct schema *schema = parse(texts[is_written], NULL);
+        for (enum schema_form form = SCHEMA_PLAIN; form <= SCHEMA_NORMALIZED_BY_CLIENT; form++) {
+            char *printed = schema_print(schema, form).data;
+            struct schema *served = parse(printed, NULL);
+            bool counts = is_written && form != SCHEMA_NORMALIZED_BY_CLIENT;
+            assert_record(served, "M.A", "{\"a\":true}", counts ? "\4\0\2\10\1" : "\4\0\0\10\1", 5);
+            if (counts) {
+                assert_undecodable(served, BYTES("\4\0\0"), "M.XEntry is a map entry");
+            }
+            schema_free(served);
+            memory_free(printed);
+        }
+        schema_free(schema);
+    }
+}
+
 static void test_wrong_records_are_refused(void **state)
 {
     (void)state;
@@ -597,7 +627,7 @@ static void test_wrong_records_are_refused(void **state)
                        "no valid message p.A");
     assert_undecodable(schema, BYTES("\0\x32\6\x0a\4/p.A\x32\5\x12\3\x12\1\xff"),
                        "no valid message p.A");
-    assert_undecodable(schema, BYTES("\4\2\0"), "p.B.MEntry is a map entry");
+    assert_unencodable(schema, "B.MEntry", "{}", "p.B.MEntry is a map entry");
     assert_unencodable(schema, NULL, "{\"typo\":1}", "typo");
     assert_unencodable(schema, NULL, "{\"list\":[\"x\"]}", "list");
     assert_unencodable(schema, NULL, "{", "message p.A");
@@ -675,6 +705,7 @@ int main(void)
 {
     schema_format_install(SCHEMA_PROTOBUF, &schema_protobuf_format);
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_an_index_names_one_message_in_every_form),
         cmocka_unit_test(test_the_printed_text_is_fixed),
         cmocka_unit_test(test_messages_keep_their_indexes_among_maps),
         cmocka_unit_test(test_normalizing_sorts_all_but_messages_and_the_default_value),
