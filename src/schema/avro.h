@@ -12,6 +12,7 @@
 #include "schema/json_text.h"
 
 enum { AVRO_NAME_BYTES_MAX = 512 }; /* with the namespace */
+enum { AVRO_DECIMAL_BYTES_MAX = 128 };
 
 enum avro_kind {
     AVRO_NULL,
@@ -29,6 +30,23 @@ enum avro_kind {
     AVRO_ENUM,
     AVRO_FIXED,
     AVRO_KIND_COUNT,
+};
+
+enum avro_meaning {
+    AVRO_PLAIN,
+    AVRO_DECIMAL,
+    AVRO_UUID,
+    AVRO_DATE,
+    AVRO_TIME,
+    AVRO_TIMESTAMP,
+    AVRO_LOCAL_TIMESTAMP,
+};
+
+struct avro_logical {
+    enum avro_meaning meaning;
+    const char *name;
+    int64_t scale;     /* digits behind the point, of a decimal or a second */
+    int64_t precision; /* of a decimal */
 };
 
 /* A field of a record, a symbol of an enum, or a branch of a union. */
@@ -57,6 +75,7 @@ struct avro_type {
     struct avro_member *members;
     size_t member_count;
     struct map members_by_name;
+    struct avro_logical logical;
 };
 
 struct avro_schema {
@@ -96,11 +115,31 @@ static inline bool avro_record_fits(size_t steps, int depth, struct schema_error
             schema_fail_limit(error, "the nesting of the record", SCHEMA_JSON_NESTING_MAX));
 }
 
+struct avro_logical avro_logical_of(enum avro_kind kind, const json_t *source);
+/* Both append the readable form of a logical type, or return false when the value has none. */
+bool avro_show_bytes(const struct avro_logical *logical, const uint8_t *bytes, size_t length,
+                     struct schema_output *output);
+bool avro_show_time(const struct avro_logical *logical, int64_t number,
+                    struct schema_output *output);
+/* Reads an int or a long from a value of json_exact.h: a whole number, or the text of a time. */
+bool avro_integer_read(const struct avro_type *type, const json_t *value, int64_t *number);
+/* Writes 16 bytes, or returns false. */
+bool avro_uuid_read(const char *text, size_t length, uint8_t *bytes);
+/* Converts the spelling of a number.  Returns the count of bytes, or 0 when it does not fit. */
+size_t avro_decimal_read(const struct avro_type *type, const char *number,
+                         uint8_t bytes[AVRO_DECIMAL_BYTES_MAX]);
+bool avro_decimal_fits(const struct avro_type *type, const uint8_t *bytes, size_t length);
+/* The bytes of 0.53 are the character 5.  Such bytes are written as escapes, which tells them
+ * from a number in quotes. */
+bool avro_looks_like_number(const char *text, size_t length);
+
 /* The functions of struct schema_format. */
 struct schema_bytes avro_print(const void *parsed, enum schema_form form);
 void avro_reads(const void *reader, const void *writer, struct schema_reasons *reasons);
 bool avro_decode(const void *parsed, const uint8_t *payload, size_t length,
                  struct schema_bytes *json, struct schema_error *error);
+bool avro_decode_readable(const void *parsed, const uint8_t *payload, size_t length,
+                          struct schema_bytes *json, struct schema_error *error);
 bool avro_encode(const void *parsed, const char *message, const char *json, size_t length,
                  struct schema_bytes *payload, struct schema_error *error);
 

@@ -17,6 +17,7 @@ struct decoder {
     struct schema_error *error;
     const char *field; /* the latest one, for errors; NULL: none */
     size_t steps;
+    bool is_readable;
 };
 
 static bool refuse(struct decoder *decoder, const char *problem)
@@ -98,6 +99,34 @@ static bool decode_text(struct decoder *decoder, uint64_t length, bool is_utf8)
     return true;
 }
 
+static bool decode_bytes(struct decoder *decoder, const struct avro_type *type, uint64_t length)
+{
+    const uint8_t *bytes = take(decoder, length);
+    if (bytes == NULL) {
+        return false;
+    }
+    if (decoder->is_readable && type->logical.meaning != AVRO_PLAIN &&
+        length <= AVRO_DECIMAL_BYTES_MAX) {
+        decoder->steps += length * length / 64;
+        if (avro_show_bytes(&type->logical, bytes, length, &decoder->output)) {
+            return true;
+        }
+    }
+    if (type->logical.meaning != AVRO_DECIMAL ||
+        !avro_looks_like_number((const char *)bytes, length)) {
+        decoder->next = bytes;
+        return decode_text(decoder, length, false);
+    }
+    put(decoder, "\"");
+    for (size_t i = 0; i < length; i++) {
+        char escape[8];
+        (void)snprintf(escape, sizeof escape, "\\u%04X", bytes[i]);
+        put(decoder, escape);
+    }
+    put(decoder, "\"");
+    return true;
+}
+
 static bool decode_real(struct decoder *decoder, bool is_float)
 {
     const uint8_t *bytes = take(decoder, is_float ? 4 : 8);
@@ -173,12 +202,16 @@ static bool decode_numbered(struct decoder *decoder, const struct avro_type *typ
         return false;
     }
     if (type->kind <= AVRO_LONG) {
-        json_text_integer(&decoder->output, number);
+        if (!decoder->is_readable || type->logical.meaning == AVRO_PLAIN ||
+            !avro_show_time(&type->logical, number, &decoder->output)) {
+            json_text_integer(&decoder->output, number);
+        }
         return type->kind == AVRO_LONG || number == (int32_t)number ||
                refuse(decoder, "has an int of more than 32 bits");
     }
     if (type->kind <= AVRO_STRING) {
-        return decode_text(decoder, (uint64_t)number, type->kind == AVRO_STRING);
+        return type->kind == AVRO_STRING ? decode_text(decoder, (uint64_t)number, true)
+                                         : decode_bytes(decoder, type, (uint64_t)number);
     }
     if (type->items != NULL) {
         return decode_blocks(decoder, type, number, depth);
@@ -210,19 +243,20 @@ static bool decode(struct decoder *decoder, const struct avro_type *type, int de
         return (byte != NULL && *byte <= 1) || refuse(decoder, "has a boolean other than 0 and 1");
     }
     return avro_is_real(type)         ? decode_real(decoder, type->kind == AVRO_FLOAT)
-           : type->kind == AVRO_FIXED ? decode_text(decoder, type->size_bytes, false)
+           : type->kind == AVRO_FIXED ? decode_bytes(decoder, type, type->size_bytes)
            : type->kind == AVRO_RECORD
                ? decode_members(decoder, type->members, type->member_count, true, depth)
                : decode_numbered(decoder, type, depth);
 }
 
-bool avro_decode(const void *parsed, const uint8_t *payload, size_t length,
-                 struct schema_bytes *json, struct schema_error *error)
+static bool decode_root(const void *parsed, bool is_readable, const uint8_t *payload, size_t length,
+                        struct schema_bytes *json, struct schema_error *error)
 {
     const struct avro_type *root = ((const struct avro_schema *)parsed)->root;
-    struct decoder decoder = {.next = payload, .end = payload + length, .error = error};
+    struct decoder decoder = {
+        .next = payload, .end = payload + length, .error = error, .is_readable = is_readable};
     /* Serializers write a record of the schema "bytes" without its length. */
-    if ((root->kind == AVRO_BYTES ? decode_text(&decoder, length, false)
+    if ((root->kind == AVRO_BYTES ? decode_bytes(&decoder, root, length)
                                   : decode(&decoder, root, 0)) &&
         (decoder.next == decoder.end ||
          schema_fail(error, "the record has bytes behind its end"))) {
@@ -231,4 +265,16 @@ bool avro_decode(const void *parsed, const uint8_t *payload, size_t length,
     }
     memory_free(decoder.output.bytes.data);
     return false;
+}
+
+bool avro_decode(const void *parsed, const uint8_t *payload, size_t length,
+                 struct schema_bytes *json, struct schema_error *error)
+{
+    return decode_root(parsed, false, payload, length, json, error);
+}
+
+bool avro_decode_readable(const void *parsed, const uint8_t *payload, size_t length,
+                          struct schema_bytes *json, struct schema_error *error)
+{
+    return decode_root(parsed, true, payload, length, json, error);
 }

@@ -150,6 +150,7 @@ static struct avro_type *add_type(struct parser *parser, enum avro_kind kind, co
                                .is_from_reference = parser->in_reference,
                                .number = schema->type_count,
                                .name = memory_duplicate_string(name),
+                               .logical = avro_logical_of(kind, source),
                                .source = source};
     const char *dot = strrchr(type->name, '.');
     type->short_name = dot != NULL ? dot + 1 : type->name;
@@ -495,5 +496,6 @@ const struct schema_format schema_avro_format = {
     .print = avro_print,
     .reads = avro_reads,
     .decode = avro_decode,
+    .decode_readable = avro_decode_readable,
     .encode = avro_encode,
 };

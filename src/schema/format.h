@@ -36,6 +36,10 @@ struct schema_format {
     void (*release_bytes)(struct schema_bytes bytes);
     /* May be NULL.  The result has an empty message when there is no warning. */
     const struct schema_error *(*warning)(const void *parsed);
+    /* Both may be NULL. */
+    bool (*decode_readable)(const void *parsed, const uint8_t *payload, size_t length,
+                            struct schema_bytes *json, struct schema_error *error);
+    const char *(*message_of)(const void *parsed, const uint8_t *payload, size_t length);
 };
 
 extern const struct schema_format schema_avro_format;

@@ -80,6 +80,21 @@ bool json_number_is_multiple(const char *number, const char *divisor)
     return rest == 0;
 }
 
+bool json_number_to_whole(const char *number, int64_t scale, char *text, size_t size)
+{
+    struct decimal value;
+    decimal_read(&value, number);
+    int64_t count = value.sign != 0 ? value.exponent + scale : 1;
+    if (count < value.count || (size_t)count + 2 > size) {
+        return false;
+    }
+    text[0] = value.sign < 0 ? '-' : '+';
+    memset(text + 1, '0', (size_t)count);
+    memcpy(text + 1, value.digits, (size_t)value.count);
+    text[count + 1] = '\0';
+    return true;
+}
+
 /* ---- Values ---- */
 
 unsigned json_exact_type(const json_t *value)

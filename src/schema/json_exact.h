@@ -44,5 +44,8 @@ const char *json_exact_text(const json_t *value, size_t *length);
 int json_number_compare(const char *left, const char *right);
 /* Also returns false when the divisor has more than 18 significant digits and another value. */
 bool json_number_is_multiple(const char *number, const char *divisor);
+/* Writes number * 10^scale as a sign and digits.  Returns false when that is a fraction, or too
+ * long. */
+bool json_number_to_whole(const char *number, int64_t scale, char *text, size_t size);
 
 #endif

@@ -1,5 +1,5 @@
 schema_sources = files(
-  'avro_decode.c', 'avro_encode.c', 'avro_parse.c', 'avro_print.c', 'avro_resolve.c',
+  'avro_decode.c', 'avro_encode.c', 'avro_logical.c', 'avro_parse.c', 'avro_print.c', 'avro_resolve.c',
   'json_exact.c',
   'json_schema.c',
   'json_schema_compare.c',

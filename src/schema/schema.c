@@ -211,16 +211,36 @@ static bool record_fits(size_t length, struct schema_bytes *result, struct schem
            schema_fail_limit(error, "the size of the record in bytes", SCHEMA_RECORD_BYTES_MAX);
 }
 
-bool schema_decode(const struct schema *schema, const void *payload, size_t length,
-                   struct schema_bytes *json, struct schema_error *error)
+static bool decode(const struct schema *schema, bool is_readable, const void *payload,
+                   size_t length, struct schema_bytes *json, struct schema_error *error)
 {
     if (!record_fits(length, json, error) ||
-        !schema->format->decode(schema->parsed, length > 0 ? payload : "", length, json, error)) {
+        !(is_readable ? schema->format->decode_readable : schema->format->decode)(
+            schema->parsed, length > 0 ? payload : "", length, json, error)) {
         make_plain(error->message);
         return false;
     }
     *json = escape_for_terminals(adopt(schema, *json));
     return true;
+}
+
+bool schema_decode(const struct schema *schema, const void *payload, size_t length,
+                   struct schema_bytes *json, struct schema_error *error)
+{
+    return decode(schema, false, payload, length, json, error);
+}
+
+bool schema_decode_readable(const struct schema *schema, const void *payload, size_t length,
+                            struct schema_bytes *json, struct schema_error *error)
+{
+    return decode(schema, schema->format->decode_readable != NULL, payload, length, json, error);
+}
+
+const char *schema_message_of(const struct schema *schema, const void *payload, size_t length)
+{
+    return schema->format->message_of != NULL
+               ? schema->format->message_of(schema->parsed, payload, length)
+               : NULL;
 }
 
 bool schema_encode(const struct schema *schema, const char *message, const char *json,

@@ -107,7 +107,13 @@ bool schema_reads_leniently(const struct schema *reader, const struct schema *wr
  * payload does not fit the schema. */
 bool schema_decode(const struct schema *schema, const void *payload, size_t length,
                    struct schema_bytes *json, struct schema_error *error);
-/* Converts the other way.  message: the name of a Protobuf message, or NULL for the first one. */
+/* Does the same, with Avro's decimals as numbers, and its dates, times and UUIDs as text. */
+bool schema_decode_readable(const struct schema *schema, const void *payload, size_t length,
+                            struct schema_bytes *json, struct schema_error *error);
+/* Returns the name of a payload's Protobuf message, which the schema owns, or NULL for the first.
+ */
+const char *schema_message_of(const struct schema *schema, const void *payload, size_t length);
+/* Converts either JSON back.  message: the name of a Protobuf message, or NULL for the first. */
 bool schema_encode(const struct schema *schema, const char *message, const char *json,
                    size_t length, struct schema_bytes *payload, struct schema_error *error);
 

@@ -575,6 +575,18 @@ def test_messages_are_decoded_searched_and_linked_to_their_schema(browser, with_
     browser.sees('"name": "Order"', "pre")
 
 
+def test_a_message_is_sent_with_the_schema_of_its_topic(browser, with_registry):
+    broker = with_registry.brokers[1]
+    day = Registry(broker).register("days-value", '{"type": "int", "logicalType": "date"}')
+    with_registry.create_topic("days", 1)
+    browser.open(broker, "topics?name=days", "No messages here.")
+    browser.click("Send message")
+    browser.fill(key="plain", value="365")
+    browser.click("Send message")
+    browser.sees(f"with schema {day}", "#done")
+    browser.sees('"1971-01-01"', VALUES)
+
+
 def test_subjects_show_versions_differences_level_and_references(browser, with_registry):
     broker = with_registry.brokers[1]
     registry = Registry(broker)

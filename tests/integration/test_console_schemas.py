@@ -1,4 +1,5 @@
 """GET /v1/records decodes keys and values by the schemas of the registry."""
+import base64
 import json
 import struct
 import uuid
@@ -6,7 +7,7 @@ import uuid
 import pytest
 from cluster import Cluster
 from registry_api import Registry, record
-from test_console_routes import edge, produce, read
+from test_console_routes import ask, edge, produce, read
 
 ORDER = record("Order", number="long", item="string")
 NOTE = 'syntax = "proto3"; message Other {} message Note { string text = 1; }'
@@ -25,7 +26,7 @@ def framed(schema_id, payload):
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
-    made = Cluster(tmp_path_factory.mktemp("decoded"), size=1, tls=False, registry=True)
+    made = Cluster(tmp_path_factory.mktemp("decoded"), size=1, tls=False, registry=True, console_open_changes=True)
     try:
         yield made.start()
     finally:
@@ -80,3 +81,19 @@ def test_a_search_misses_nothing_behind_many_schemas(cluster):
     produce(cluster, "many", [{"value": framed(9000 + n, b"")} for n in range(40)] + [{"value": framed(order, avro(777, ""))}])
     assert search(broker, "many", contains="777") == [40]
     assert "too many schemas" in read(broker, "many", offset=0)["records"][40]["value"]["undecoded"]
+
+
+def test_a_message_is_sent_with_schemas_and_shown_as_it_was_typed(cluster):
+    broker = cluster.brokers[1]
+    note = Registry(broker).register("typed-key", NOTE, schemaType="PROTOBUF")
+    price = Registry(broker).register("typed-value", '{"type":"bytes","logicalType":"decimal","precision":6,"scale":2}')
+    cluster.create_topic("typed", 1)
+    assert read(broker, "typed")["records"] == []
+    body = {"topic": "typed", "partition": "by_key", "key": '{"text":"hi"}', "key_schema_id": note, "key_message": "Note",
+            "value": "12.50", "value_schema_id": price}
+    changes = ({"value": "0.001"}, {"key_message": "Other"}, {"value_schema_id": 9999}, {"value_schema_id": 2**32 + price}, {})
+    assert [ask(broker, "/v1/records", body | change).status for change in changes] == [400, 400, 400, 400, 201]
+    [sent] = read(broker, "typed", readable="true")["records"]
+    assert base64.b64decode(sent["value"]["base64"]) == framed(price, b"\x04\xe2")
+    assert [sent[part]["decoded"]["text"] for part in ("key", "value")] == [body["key"], body["value"]]
+    assert json.loads(read(broker, "typed")["records"][0]["value"]["decoded"]["text"]) == "\x04\xe2"

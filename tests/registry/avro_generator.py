@@ -107,7 +107,7 @@ class Generator:
         elif kind == "union":
             made.members = [Type("null")] * rng.randrange(2) + [self.type(depth + 1) for _ in range(rng.randint(1, 3))]
         elif kind in ("int", "long") and self.chance(0.2):
-            made.extra["logicalType"] = rng.choice(["date", "timestamp-millis", "time-micros"])
+            made.extra["logicalType"] = rng.choice(["date", "timestamp-millis", "timestamp-micros"])
         return made
 
     def schema(self):

@@ -46,7 +46,8 @@ def check(probe, seeds):
     responses = ask(probe, [case.request() for case in cases])
     accepted = [(case, response) for case, response in zip(cases, responses, strict=True) if "plain" in response]
     again = ask(probe, [{**case.request(), "schema": first[form]} for case, first in accepted for form in ("plain", "serialized")])
-    if [response.get("plain") for response in again] != [first["plain"] for _, first in accepted for _ in range(2)]:
+    wanted = [(form, first[form]) for _, first in accepted for form in ("plain", "serialized")]
+    if any(response.get(form) != text for response, (form, text) in zip(again, wanted, strict=True)):
         raise Fault("a printed form does not print the same")
     responses += again + ask(probe, [case.descriptor_request(first["serialized"]) for case, first in accepted for _ in range(4)])
     for response in responses:

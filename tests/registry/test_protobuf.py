@@ -43,10 +43,26 @@ def protoc(folder, texts, *flags):
 
 
 def messages_of(descriptors):
-    for message in descriptors:
-        if not message.options.map_entry:
+    """Yields the messages, and the map entries that shift the index of one."""
+    for at, message in enumerate(descriptors):
+        if not all(later.options.map_entry for later in descriptors[at:]):
             yield message
             yield from messages_of(message.nested_type)
+
+
+def entries_last(file):
+    """Returns a copy that counts as a text with map<,> does."""
+    copy = descriptor_pb2.FileDescriptorProto.FromString(file.SerializeToString())
+    for message in messages_of(copy.message_type):
+        message.nested_type.sort(key=lambda inner: inner.options.map_entry)
+    return copy
+
+
+def served(response, name):
+    file = descriptor_pb2.FileDescriptorProto.FromString(base64.b64decode(response["serialized"]))
+    assert file.name == "default"
+    file.name = name
+    return file
 
 
 @pytest.fixture(scope="module")
@@ -66,7 +82,19 @@ def compiled(tmp_path_factory, texts):
     return protoc(tmp_path_factory.mktemp("original"), texts)
 
 
-def test_descriptors_of_protoc_print_as_their_texts_do(probe, texts, ours, compiled, tmp_path):
+@pytest.fixture(scope="module", params=["text", "descriptor"])
+def registered(request, probe, ours, compiled):
+    """Returns our responses to one form, and descriptors that count as its writer does."""
+    if request.param == "text":
+        return ours, [entries_last(file) for file in compiled]
+    return of_descriptors(probe, compiled[-FILES:]), compiled
+
+
+def of_descriptors(probe, files, options=OPTIONS_FILE):
+    return probe([request(in_base64(file), options) for file in files])
+
+
+def test_descriptors_of_protoc_print_as_their_texts_do_unless_they_count_differently(probe, texts, ours, compiled, tmp_path):
     options = in_base64(next(file for file in compiled if file.name == "options.proto"))
     with_comments = protoc(tmp_path, texts, "--include_source_info")[-FILES:]
     as_python_sends = [descriptor_pb2.FileDescriptorProto.FromString(file.SerializeToString()) for file in compiled[-FILES:]]
@@ -75,19 +103,23 @@ def test_descriptors_of_protoc_print_as_their_texts_do(probe, texts, ours, compi
             if not field.json_name.startswith("J"):
                 field.ClearField("json_name")
     for files in (with_comments, as_python_sends):
-        assert probe([request(in_base64(file), options) for file in files]) == ours
+        alike = [entries_last(file) == file for file in files]
+        assert set(alike) == {False, True}
+        for theirs, own, is_alike, file in zip(of_descriptors(probe, files, options), ours, alike, compiled[-FILES:], strict=True):
+            assert [theirs[form] == own[form] for form in ("plain", "normalized", "serialized")] == [is_alike] * 3
+            assert served(theirs, file.name) == file
 
 
 def test_protoc_compiles_our_text_to_the_same_descriptor_and_we_serialize_it(ours, compiled, tmp_path):
     again = protoc(tmp_path, [response["plain"] for response in ours])[-FILES:]
     for response, original, printed in zip(ours, compiled[-FILES:], again, strict=True):
         assert printed == original, response["plain"]
-        printed.name = "default"
-        assert descriptor_pb2.FileDescriptorProto.FromString(base64.b64decode(response["serialized"])) == printed
+        assert served(response, printed.name) == entries_last(printed)
     protoc(tmp_path, [response["normalized"] for response in ours])
 
 
-def test_wire_parses_our_text(ours, compiled, tmp_path):
+def test_wire_finds_each_message_of_our_text_at_the_index_of_its_writer(registered, tmp_path):
+    ours, compiled = registered
     target = maven.build("registry/wire") / "target"
     names = write_files(tmp_path, [response["plain"] for response in ours])
     lines = subprocess.run(["java", "-cp", f"{target}/classes:{target}/libraries/*", "Judge", *names], cwd=tmp_path,
@@ -125,7 +157,8 @@ def check_records(probe, cases):
         assert message.FromString(payload[len(indexes):]) == message, asked
 
 
-def test_records_equal_those_of_python(probe, ours, compiled):
+def test_records_equal_those_of_python(probe, registered):
+    ours, compiled = registered
     pool = descriptor_pool.DescriptorPool()
     files = [pool.AddSerializedFile(file.SerializeToString()) for file in compiled][-FILES:]
     cases = [(response["plain"], message) for response, file in zip(ours, files, strict=True)

@@ -8,11 +8,14 @@
 #include "base/memory.h"
 #include "base/murmur2.h"
 #include "base/trace.h"
+#include "broker/access/access.h"
+#include "broker/access/denial.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/state/broker_process.h"
 #include "wire/create_topics.h"
 #include "wire/offset_commit.h"
 #include "wire/produce.h"
+#include "wire/schema_id.h"
 
 #include <string.h>
 #include <time.h>
@@ -110,6 +113,53 @@ static bool is_text_or_null(const json_t *value)
     return json_is_string(value) || json_is_null(value);
 }
 
+/* A key or value as it was typed, and as it is sent. */
+struct typed_part {
+    json_t *text;
+    json_int_t schema_id; /* 0: the text is sent as it is */
+    const char *message;  /* of Protobuf, or NULL */
+    struct wire_string bytes;
+    char *encoded; /* owns the bytes that a schema has made */
+};
+
+/* Every user may read a schema by its id, as at the registry's own port. */
+static bool encode_part(const struct page_request *request, const char *name,
+                        struct typed_part *part, struct schema_failure *failure)
+{
+    part->bytes = wire_string_from(json_string_value(part->text));
+    if (part->schema_id == 0 || json_is_null(part->text)) {
+        return true;
+    }
+    if (request->schemas == NULL || part->schema_id < 0 || part->schema_id > INT32_MAX ||
+        (request->sender.kind != SENDER_USER &&
+         !access_exempts(request->broker->config, request->client.principal))) {
+        return schema_failure_set(failure, REGISTRY_UNKNOWN_SCHEMA,
+                                  "The schema of the %s is not available at this broker.", name);
+    }
+    const struct schema_key key = {.id = (int32_t)part->schema_id};
+    struct schema *schema = schema_source_load(request->schemas, key, failure);
+    if (schema == NULL) {
+        return false;
+    }
+    struct schema_bytes payload;
+    struct schema_error error;
+    bool fits = schema_encode(schema, part->message, part->bytes.data, (size_t)part->bytes.length,
+                              &payload, &error);
+    schema_free(schema);
+    if (!fits) {
+        return schema_failure_set(failure, REGISTRY_INVALID_SCHEMA,
+                                  "The %s does not fit schema %d: %s", name, key.id, error.message);
+    }
+    const struct wire_schema_id id = wire_schema_id_of_number(key.id);
+    part->encoded = memory_allocate(WIRE_SCHEMA_NUMBER_BYTES + payload.length);
+    memcpy(part->encoded, id.bytes, WIRE_SCHEMA_NUMBER_BYTES);
+    memcpy(part->encoded + WIRE_SCHEMA_NUMBER_BYTES, payload.data, payload.length);
+    part->bytes =
+        (struct wire_string){part->encoded, (int32_t)(WIRE_SCHEMA_NUMBER_BYTES + payload.length)};
+    memory_free(payload.data);
+    return true;
+}
+
 static void write_produce(struct wire_writer *writer, const struct topic_client *client,
                           struct wire_string key, struct wire_string value)
 {
@@ -138,34 +188,24 @@ static void write_produce(struct wire_writer *writer, const struct topic_client 
 /* Returns the partition that Java's producer would choose, or -1 when the shard does not respond.
  * A missing topic gives 0, so the produce names the error. */
 static int32_t partition_of_key(const struct kafka_call *change, const char *topic,
-                                const json_t *key)
+                                struct wire_string key)
 {
     struct topic_client client;
-    if (json_is_null(key)) {
+    if (key.length < 0) {
         return 0;
     }
     topic_client_open(&client, change->request, topic, NULL, 0, UINT32_MAX);
-    int32_t partition = client.errors[0] != WIRE_ERROR_NONE
-                            ? -1
-                            : murmur2_partition(json_string_value(key), json_string_length(key),
-                                                (int32_t)client.count);
+    int32_t partition =
+        client.errors[0] != WIRE_ERROR_NONE
+            ? -1
+            : murmur2_partition(key.data, (size_t)key.length, (int32_t)client.count);
     topic_client_close(&client);
     return partition;
 }
 
-static struct page send_record(struct kafka_call *change)
+static struct page send_bytes(struct kafka_call *change, const char *topic, const json_t *place,
+                              struct wire_string key, struct wire_string value)
 {
-    const char *topic = NULL;
-    json_t *place = NULL;
-    json_t *key = json_null();
-    json_t *value = NULL;
-    if (json_unpack_ex(change->body, &change->problem, JSON_STRICT, "{ss s?o s?o so}", "topic",
-                       &topic, "partition", &place, "key", &key, "value", &value) != 0) {
-        return kafka_call_refuse(change->problem.text);
-    }
-    if (!is_text_or_null(key) || !is_text_or_null(value)) {
-        return kafka_call_refuse("Key and value must be strings or null.");
-    }
     bool is_by_key = wire_string_equal(wire_string_from(json_string_value(place)), "by_key");
     json_int_t partition = json_integer_value(place);
     if (place != NULL && !json_is_integer(place) && !is_by_key) {
@@ -179,8 +219,7 @@ static struct page send_record(struct kafka_call *change)
     }
     struct topic_client client;
     topic_client_open(&client, change->request, topic, NULL, (int32_t)partition, 1);
-    write_produce(&change->writer, &client, wire_string_from(json_string_value(key)),
-                  wire_string_from(json_string_value(value)));
+    write_produce(&change->writer, &client, key, value);
     enum wire_error error =
         client.errors[0] != WIRE_ERROR_NONE
             ? client.errors[0]
@@ -200,6 +239,34 @@ static struct page send_record(struct kafka_call *change)
     change_audit(change->request, "The console has sent a message", topic, NULL);
     return page_of_json(MHD_HTTP_CREATED, json_pack("{sI sI}", "partition", partition, "offset",
                                                     (json_int_t)result->base_offset));
+}
+
+static struct page send_record(struct kafka_call *change)
+{
+    const char *topic = NULL;
+    json_t *place = NULL;
+    struct typed_part key = {.text = json_null()};
+    struct typed_part value = {0};
+    if (json_unpack_ex(change->body, &change->problem, JSON_STRICT,
+                       "{ss s?o s?o so s?I s?I s?s s?s}", "topic", &topic, "partition", &place,
+                       "key", &key.text, "value", &value.text, "key_schema_id", &key.schema_id,
+                       "value_schema_id", &value.schema_id, "key_message", &key.message,
+                       "value_message", &value.message) != 0) {
+        return kafka_call_refuse(change->problem.text);
+    }
+    if (!is_text_or_null(key.text) || !is_text_or_null(value.text)) {
+        return kafka_call_refuse("Key and value must be strings or null.");
+    }
+    struct schema_failure failure = {0};
+    bool fits = encode_part(change->request, "key", &key, &failure) &&
+                encode_part(change->request, "value", &value, &failure);
+    unsigned status =
+        failure.code >= REGISTRY_STORE_FAILED ? MHD_HTTP_SERVICE_UNAVAILABLE : MHD_HTTP_BAD_REQUEST;
+    struct page page = fits ? send_bytes(change, topic, place, key.bytes, value.bytes)
+                            : page_of_error(status, failure.message);
+    memory_free(key.encoded);
+    memory_free(value.encoded);
+    return page;
 }
 
 struct page change_send_record(const struct page_request *request)

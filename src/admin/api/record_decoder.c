@@ -41,7 +41,7 @@ static const struct known_schema *find_schema(struct record_decoder *decoder, st
 
 /* An id in a header has Protobuf's message indexes behind it, which belong before the payload. */
 static void decode_payload(struct decoded_part *part, struct wire_bytes place,
-                           struct wire_bytes bytes, size_t id_bytes)
+                           struct wire_bytes bytes, size_t id_bytes, bool is_readable)
 {
     size_t head = (size_t)place.length - id_bytes;
     size_t rest = place.data != bytes.data ? (size_t)bytes.length : 0;
@@ -50,7 +50,8 @@ static void decode_payload(struct decoded_part *part, struct wire_bytes place,
     if (rest > 0) {
         memcpy(payload + head, bytes.data, rest);
     }
-    if (!schema_decode(part->schema, payload, head + rest, &part->json, &part->error)) {
+    if (!(is_readable ? schema_decode_readable : schema_decode)(part->schema, payload, head + rest,
+                                                                &part->json, &part->error)) {
         part->json = (struct schema_bytes){0};
     }
     memory_free(payload);
@@ -80,7 +81,8 @@ size_t record_decoder_decode(struct record_decoder *decoder, const struct wire_r
         return 0;
     }
     decode_payload(part, wire_record_schema_place(record, which), bytes,
-                   is_guid ? WIRE_SCHEMA_GUID_BYTES : WIRE_SCHEMA_NUMBER_BYTES);
+                   is_guid ? WIRE_SCHEMA_GUID_BYTES : WIRE_SCHEMA_NUMBER_BYTES,
+                   decoder->is_readable);
     return part->error.too_large ? SCHEMA_RECORD_BYTES_MAX : part->json.length;
 }
 

@@ -16,9 +16,10 @@
 
 #define RECORD_DECODER_SCHEMAS_MAX 32
 
-/* All zero at first, but for the source. */
+/* All zero at first, but for the first two fields. */
 struct record_decoder {
     struct schema_source *source;
+    bool is_readable; /* decodes logical types too */
     size_t count;
     struct known_schema {
         struct schema_key key;

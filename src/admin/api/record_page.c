@@ -338,6 +338,8 @@ static const char *find_parameter(const void *request, const char *name)
 struct page record_page_serve(const struct page_request *request)
 {
     struct reading reading = {.decoder.source = request->schemas};
+    reading.decoder.is_readable =
+        wire_string_equal(wire_string_from(page_parameter(request, "readable")), "true");
     const struct record_query *query = &reading.query;
     const char *problem = record_query_read(&reading.query, find_parameter, request);
     if (problem != NULL) {

@@ -21,7 +21,7 @@ const TRANSACTIONS = {
   held_back: [badge("quiet", "held back"), "An earlier transaction is open, and consumers with read_committed wait."],
 };
 
-const read = (state, query) => ask(withQuery("records", {topic: state.name, ...query}));
+const read = (state, query) => ask(withQuery("records", {topic: state.name, readable: true, ...query}));
 const isHeld = list => list.records.some(record => record.isOpen) ||
   find(".messages")?.scrollTop > 0 || find(".messages :focus-visible");
 

@@ -18,6 +18,12 @@ const offHint = () => h("div.card", h("p.empty", "The schema registry is off at 
 // Names the schema of a key or value.
 export const schemaOf = ({id, guid, type}) => [type && `${TYPES[type]}, `, guid ? `schema ${guid}` : idLink(id)];
 
+// Returns the id of a subject's latest version, or nothing when there is no such subject.
+export async function latestId(name) {
+  const names = await ask(withQuery("registry/subjects", {subjectPrefix: name}));
+  return names.includes(name) ? (await ask(`${subjectPath(name)}/latest`)).id : undefined;
+}
+
 function subjects(state, names, topics) {
   const known = new Set(topics);
   const rows = names.filter(name => parts.matches(name, state.filter)).map(name => {

@@ -39,7 +39,7 @@ async function run(state, list) {
   while (!job.isDone && list.records.length < enough) {
     redraw();
     const before = job.searched;
-    const answer = await ask(withQuery("records", {topic: state.name, ...job.filter, offset: job.offsets,
+    const answer = await ask(withQuery("records", {readable: true, topic: state.name, ...job.filter, offset: job.offsets,
       partition: `${job.first}-${job.first + job.offsets.length - 1}`})).catch(error => error);
     if (!isWanted()) return;
     if (answer instanceof Error) list.error = answer.message;

@@ -5,6 +5,7 @@ import {h} from "./dom.js";
 import {bytes, clock, count, exact, span} from "./format.js";
 import {followMessages, isHeldBack, messages} from "./messages.js";
 import * as parts from "./parts.js";
+import {latestId} from "./schemas.js";
 import {followTransactions, openTransactions} from "./transactions.js";
 
 const {action, badge, card, field, heading, input, lag, link, table} = parts;
@@ -21,16 +22,22 @@ const createTopic = () => action("Create topic", () => [
   return `Created the topic ${name}.`;
 });
 
-const sendMessage = topic => action("Send message", () => [
+const sendMessage = (topic, session) => action("Send message", () => [
   field("Key", h("input", {name: "key", placeholder: "none"})),
   field("Value", h("textarea", {name: "value", rows: 6})),
+  session.registry && [
+    field("Format", h("select", {name: "format"}, parts.option("schema", "the topic's schemas, if any; type JSON"),
+      parts.option("text", "plain text"))),
+    input("Protobuf message", "message", {placeholder: "the first"})],
   field("Partition",
     h("input", {name: "partition", type: "number", min: 0, max: topic.partitions - 1,
       placeholder: "by the key, as Java's clients"})),
-], async ({key, value, partition}) => {
-  const sent = await ask("records",
-    {topic: topic.name, partition: partition ? +partition : "by_key", key: key || null, value});
-  return `Sent to partition ${sent.partition} at offset ${sent.offset}.`;
+], async ({key, value, partition, format, message}) => {
+  const [keyId, valueId] = format !== "schema" ? []
+    : await Promise.all(["key", "value"].map(part => latestId(`${topic.name}-${part}`)));
+  const sent = await ask("records", {topic: topic.name, partition: partition ? +partition : "by_key", key: key || null,
+    value, key_schema_id: keyId, value_schema_id: valueId, value_message: message || undefined});
+  return `Sent to partition ${sent.partition} at offset ${sent.offset}${valueId ? `, with schema ${valueId}` : ""}.`;
 });
 
 const addPartitions = topic => action("Add partitions", () => [
@@ -119,7 +126,7 @@ export const topicPage = {
 
   view: ({one: {topic, partitions, history, time_ms: nowMs}, session, health}, state) => [
     heading(topic.name, trouble(topic), mirrorBadge(topic, nowMs), session.may_change && !topic.internal &&
-      [deleteTopic(topic), !topic.mirror && [addPartitions(topic), sendMessage(topic)]]),
+      [deleteTopic(topic), !topic.mirror && [addPartitions(topic), sendMessage(topic, session)]]),
     parts.topicTabs(state),
     mirrorNote(topic),
     delayNote(topic),

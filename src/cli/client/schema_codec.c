@@ -6,6 +6,7 @@
 
 #include "base/big_endian.h"
 #include "base/memory.h"
+#include "base/uuid.h"
 #include "cli/tool/document.h"
 #include "schema/protobuf/loader.h"
 
@@ -118,16 +119,26 @@ static struct message_bytes join(struct message_bytes first, struct message_byte
 
 /* ---- Decoding ---- */
 
+static bool is_id_header(const struct message_header *header, enum schema_part part)
+{
+    const char *name = part == SCHEMA_KEY ? "__key_schema_id" : "__value_schema_id";
+    return header->key.length == strlen(name) &&
+           memcmp(header->key.data, name, strlen(name)) == 0 && header->value.data != NULL;
+}
+
+static struct message_schema *origin_of(struct message *message, enum schema_part part)
+{
+    return part == SCHEMA_KEY ? &message->key_schema : &message->value_schema;
+}
+
 /* Puts the id of a header before the part, where older serializers write it. */
 static struct message_bytes with_id(const struct message *message, enum schema_part part,
                                     struct arena *arena)
 {
-    const char *name = part == SCHEMA_KEY ? "__key_schema_id" : "__value_schema_id";
     const struct message_bytes bytes = part == SCHEMA_KEY ? message->key : message->value;
     for (size_t i = message->header_count; i > 0 && bytes.data != NULL; i--) {
         const struct message_header *header = &message->headers[i - 1];
-        if (header->key.length == strlen(name) &&
-            memcmp(header->key.data, name, strlen(name)) == 0 && header->value.data != NULL) {
+        if (is_id_header(header, part)) {
             return join(header->value, bytes, arena);
         }
     }
@@ -187,10 +198,17 @@ bool schema_codec_decode(struct schema_codec *codec, struct message *message, en
     struct schema_bytes json;
     struct schema_error error;
     if (reader->schema != NULL &&
-        schema_decode(reader->schema, bytes.data + length, bytes.length - length, &json, &error)) {
+        (codec->is_readable ? schema_decode_readable : schema_decode)(
+            reader->schema, bytes.data + length, bytes.length - length, &json, &error)) {
         *(part == SCHEMA_KEY ? &message->key : &message->value) = join(
             (struct message_bytes){"", 0}, (struct message_bytes){json.data, json.length}, arena);
         snprintf(id, SCHEMA_ID_BYTES, length == ID_BYTES ? "%s" : "\"%s\"", reader->name);
+        const char *name =
+            schema_message_of(reader->schema, bytes.data + length, bytes.length - length);
+        *origin_of(message, part) = (struct message_schema){
+            id, name != NULL
+                    ? memcpy(arena_allocate(arena, strlen(name) + 1), name, strlen(name) + 1)
+                    : NULL};
         memory_free(json.data);
         return true;
     }
@@ -232,28 +250,78 @@ bool schema_codec_choose(struct schema_codec *codec, enum schema_part part, cons
     return writer->schema != NULL;
 }
 
+/* Returns the bytes with which a record names the schema, or none for a malformed id. */
+static struct message_bytes prefix_of(const char *id, struct arena *arena)
+{
+    char hex[2 * GUID_BYTES + 1] = "01";
+    char *end;
+    long long number = strtoll(id, &end, 10);
+    if (*end == 0 && number > 0 && number <= INT32_MAX) {
+        snprintf(hex, sizeof hex, "00%08llx", number);
+    } else if (strlen(id) == UUID_HEX_LENGTH + 2 && id[0] == '"') {
+        snprintf(hex, sizeof hex, "01%.8s%.4s%.4s%.4s%.12s", id + 1, id + 10, id + 15, id + 20,
+                 id + 25);
+    }
+    struct message_bytes prefix = {hex, strlen(hex)};
+    return message_decode(&prefix, ENCODING_HEX, arena) && id_length(prefix) > 0
+               ? prefix
+               : (struct message_bytes){0};
+}
+
+/* Readers would prefer the header to the id in the first bytes. */
+static void drop_id_headers(struct message *message, enum schema_part part)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < message->header_count; i++) {
+        if (!is_id_header(&message->headers[i], part)) {
+            message->headers[kept++] = message->headers[i];
+        }
+    }
+    message->header_count = kept;
+}
+
+static const char *encode_part(struct schema_codec *codec, struct message *message,
+                               enum schema_part part, struct arena *arena)
+{
+    const struct schema_writer *writer = &codec->writers[part];
+    const struct message_schema *origin = origin_of(message, part);
+    struct message_bytes *bytes = part == SCHEMA_KEY ? &message->key : &message->value;
+    const struct schema *schema = writer->schema;
+    if (bytes->data == NULL || (schema == NULL && origin->id == NULL)) {
+        return NULL;
+    }
+    char chosen[SCHEMA_ID_BYTES];
+    snprintf(chosen, sizeof chosen, "%u", writer->id);
+    const char *id = schema != NULL ? chosen : origin->id;
+    const struct message_bytes prefix = prefix_of(id, arena);
+    if (prefix.data == NULL) {
+        return "the id of a schema must be a positive number or a GUID";
+    }
+    if (schema == NULL) {
+        const struct reader *known = map_get_bytes(&codec->readers, prefix.data, prefix.length);
+        schema =
+            (known != NULL ? known : add_reader(codec, prefix.data, prefix.length, arena))->schema;
+    }
+    struct schema_bytes payload;
+    struct schema_error error;
+    if (schema == NULL ||
+        !schema_encode(schema, writer->message != NULL ? writer->message : origin->message,
+                       bytes->data, bytes->length, &payload, &error)) {
+        snprintf(codec->problem, sizeof codec->problem, "the %s does not fit schema %.40s: %.400s",
+                 part_names[part], id, schema != NULL ? error.message : codec->registry.error);
+        return codec->problem;
+    }
+    *bytes = join(prefix, (struct message_bytes){payload.data, payload.length}, arena);
+    memory_free(payload.data);
+    if (origin->id != NULL) {
+        drop_id_headers(message, part);
+    }
+    return NULL;
+}
+
 const char *schema_codec_encode(struct schema_codec *codec, struct message *message,
                                 struct arena *arena)
 {
-    for (enum schema_part part = SCHEMA_KEY; part < SCHEMA_PARTS; part++) {
-        const struct schema_writer *writer = &codec->writers[part];
-        struct message_bytes *bytes = part == SCHEMA_KEY ? &message->key : &message->value;
-        struct schema_bytes payload;
-        struct schema_error error;
-        char prefix[ID_BYTES] = {0};
-        if (writer->schema == NULL || bytes->data == NULL) {
-            continue;
-        }
-        if (!schema_encode(writer->schema, writer->message, bytes->data, bytes->length, &payload,
-                           &error)) {
-            snprintf(codec->problem, sizeof codec->problem, "the %s does not fit schema %u: %s",
-                     part_names[part], writer->id, error.message);
-            return codec->problem;
-        }
-        big_endian_put((uint8_t *)prefix + 1, writer->id, ID_BYTES - 1);
-        *bytes = join((struct message_bytes){prefix, ID_BYTES},
-                      (struct message_bytes){payload.data, payload.length}, arena);
-        memory_free(payload.data);
-    }
-    return NULL;
+    const char *problem = encode_part(codec, message, SCHEMA_KEY, arena);
+    return problem != NULL ? problem : encode_part(codec, message, SCHEMA_VALUE, arena);
 }

@@ -29,6 +29,7 @@ struct schema_codec {
         const char *message;
         uint32_t id;
     } writers[SCHEMA_PARTS];
+    bool is_readable;        /* decodes logical types too */
     long long failure_count; /* of parts that have an id but were not decoded */
     char problem[SCHEMA_MESSAGE_BYTES + 100];
 };
@@ -45,8 +46,8 @@ bool schema_codec_decode(struct schema_codec *codec, struct message *message, en
  * Protobuf, or NULL.  Returns false after a message. */
 bool schema_codec_choose(struct schema_codec *codec, enum schema_part part, const char *name,
                          const char *message);
-/* Replaces the JSON of the chosen parts by bytes in the arena.  Returns NULL, or what does not fit.
- */
+/* Replaces the JSON of the chosen parts by bytes in the arena.  A decoded part without a choice
+ * returns to its own schema.  Returns NULL, or what does not fit. */
 const char *schema_codec_encode(struct schema_codec *codec, struct message *message,
                                 struct arena *arena);
 

@@ -36,8 +36,7 @@ static bool decodes_any(const struct consumption *consumption)
 }
 
 /* A decoded part is written as its text, so that long numbers keep their digits. */
-static void print_decoded_row(json_t *row, const struct message *message, const char *key_id,
-                              const char *value_id)
+static void print_decoded_row(json_t *row, const struct message *message)
 {
     const char *name;
     json_t *member;
@@ -45,12 +44,16 @@ static void print_decoded_row(json_t *row, const struct message *message, const 
     json_object_foreach(row, name, member)
     {
         bool is_key = strcmp(name, "key") == 0;
-        const char *id = is_key ? key_id : strcmp(name, "value") == 0 ? value_id : "";
+        const struct message_schema *schema =
+            is_key ? &message->key_schema : &message->value_schema;
         printf("%c\"%s\":", separator, name);
-        if (*id != 0) {
+        if (schema->id != NULL && (is_key || strcmp(name, "value") == 0)) {
             const struct message_bytes text = is_key ? message->key : message->value;
             tool_write_json_text(text.data, text.length);
-            printf(",\"%s_schema_id\":%s", name, id);
+            printf(",\"%s_schema_id\":%s", name, schema->id);
+            if (schema->message != NULL) {
+                printf(",\"%s_message\":\"%s\"", name, schema->message);
+            }
         } else {
             tool_write_json(member, JSON_COMPACT | JSON_ENCODE_ANY);
         }
@@ -73,7 +76,7 @@ bool consume_show(struct consumption *consumption, const struct message *stored)
     if (consumption->options->json) {
         json_t *row = message_to_json(message, &consumption->arena);
         if (decodes_any(consumption)) {
-            print_decoded_row(row, message, ids[SCHEMA_KEY], ids[SCHEMA_VALUE]);
+            print_decoded_row(row, message);
         } else {
             tool_write_json(row, JSON_COMPACT);
         }
@@ -197,8 +200,9 @@ static int check_group(const struct tool_options *options, struct position start
  * registry changes no script and no backup. */
 static bool begin_decoding(const struct tool_options *options, struct consumption *consumption)
 {
+    consumption->codec.is_readable = tool_has_flag(options, "--readable");
     bool decodes =
-        tool_has_flag(options, "--decode") ||
+        consumption->codec.is_readable || tool_has_flag(options, "--decode") ||
         (options->registry_addresses != NULL && tool_output_is_terminal() && !options->json);
     consumption->decodes[SCHEMA_KEY] = decodes && !tool_has_flag(options, "--key-encoding");
     consumption->decodes[SCHEMA_VALUE] = decodes && !tool_has_flag(options, "--encoding");
@@ -280,6 +284,7 @@ const struct tool_command command_consume = {
         {"--verbose", 'v', NULL, "also show topic, partition, offset, time, key and headers"},
         {"--format", 'F', "PATTERN", "print each message by this pattern"},
         {"--decode", 0, NULL, "print Avro, Protobuf and JSON Schema records as JSON"},
+        {"--readable", 0, NULL, "decode, and show Avro's decimals, dates and times as such"},
         {"--encoding", 0, "text|hex|base64", "how values are written"},
         {"--key-encoding", 0, "text|hex|base64", "how keys are written"}),
     .examples = TOOL_EXAMPLES(

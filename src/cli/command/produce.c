@@ -112,6 +112,13 @@ static bool is_record(struct line line)
            message_json_is_backup(line);
 }
 
+/* A blank line is no JSON, so it cannot be meant as a value with a schema. */
+static bool is_gap(const struct production *production, struct line text)
+{
+    return production->schemas.writers[SCHEMA_VALUE].schema != NULL &&
+           line_trimmed(text).length == 0 && (text.length > 0 || !production->makes_tombstones);
+}
+
 static int send_texts(struct production *production)
 {
     const char *value = tool_take_option(production->options, "--value");
@@ -127,7 +134,7 @@ static int send_texts(struct production *production)
                 return fail_line(production, "a record of consume -o json follows lines that were "
                                              "sent as values; remove those, or add --input lines");
             }
-            const char *problem = send_text(production, text);
+            const char *problem = is_gap(production, text) ? NULL : send_text(production, text);
             if (problem != NULL) {
                 return fail_line(production, problem);
             }
@@ -166,6 +173,10 @@ static int read_record(struct production *production, struct line line, struct m
     if (message->topic == NULL || *message->topic == 0 ||
         strlen(message->topic) > TOPIC_BYTES_MAX) {
         return fail_line(production, "the record names no topic; name one on the command line");
+    }
+    if ((message->key_schema.id != NULL || message->value_schema.id != NULL) &&
+        !registry_http_open(&production->schemas.registry, production->options)) {
+        return TOOL_FAILED;
     }
     const char *problem = schema_codec_encode(&production->schemas, message, &production->arena);
     return problem == NULL ? TOOL_DONE : fail_line(production, problem);

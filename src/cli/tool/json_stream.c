@@ -167,7 +167,7 @@ struct line json_stream_member(struct line object, const char *name, struct aren
             value = value_after(at, end, name);
         }
     }
-    if (value == NULL || value == end || (*value != '{' && *value != '[')) {
+    if (value == NULL || value == end) {
         return (struct line){0};
     }
     char *copy = arena_allocate(arena, (size_t)(end - value) + 1);
@@ -178,6 +178,7 @@ struct line json_stream_member(struct line object, const char *name, struct aren
             copy[length++] = *value;
         }
         nest(&nesting, *value++);
-    } while (nesting.depth > 0 && value < end);
+    } while (value < end &&
+             (nesting.depth > 0 || nesting.is_in_string || (*value != ',' && *value != '}')));
     return (struct line){copy, length};
 }

@@ -25,8 +25,8 @@ bool json_stream_next(struct json_stream *stream, struct line *text);
 /* Gives the first text, but leaves all input unread and the reader without a new error. */
 bool json_stream_peek(struct line_reader *reader, struct line *text);
 
-/* Returns the object or array of a member as it is written, without the blanks between its parts.
- * Numbers so keep their digits.  object must be valid JSON.  The data is NULL for any other member.
+/* Returns the value of a member as it is written, without the blanks between its parts.
+ * Numbers so keep their digits.  object must be valid JSON.  The data is NULL for a missing member.
  */
 struct line json_stream_member(struct line object, const char *name, struct arena *arena);
 

@@ -23,6 +23,12 @@ struct message_header {
     struct message_bytes value;
 };
 
+/* The origin of a key or value that has been decoded to JSON. */
+struct message_schema {
+    const char *id;      /* as JSON: a number, or a GUID in quotes; NULL: not decoded */
+    const char *message; /* of Protobuf; NULL: the first */
+};
+
 /* Borrows all that it points to. */
 struct message {
     const char *topic;
@@ -33,6 +39,8 @@ struct message {
     struct message_bytes value;
     struct message_header *headers;
     size_t header_count;
+    struct message_schema key_schema;
+    struct message_schema value_schema;
 };
 
 enum encoding { ENCODING_TEXT, ENCODING_HEX, ENCODING_BASE64 };

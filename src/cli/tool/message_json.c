@@ -14,10 +14,13 @@
 struct field {
     const char *name;
     const char *base64_name;
+    const char *id_name;
+    const char *message_name;
 };
 
-static const struct field key_field = {"key", "key_base64"};
-static const struct field value_field = {"value", "value_base64"};
+static const struct field key_field = {"key", "key_base64", "key_schema_id", "key_message"};
+static const struct field value_field = {"value", "value_base64", "value_schema_id",
+                                         "value_message"};
 
 /* ---- Writing ---- */
 
@@ -108,10 +111,18 @@ static bool take_bytes(const struct reading *reading, json_t *row, struct field 
 
 /* The key and the value of a record may also be documents, which are sent as their text. */
 static bool take_content(const struct reading *reading, json_t *row, struct field field,
-                         struct message_bytes *bytes)
+                         struct message_bytes *bytes, struct message_schema *schema)
 {
+    if (json_object_del(row, field.id_name) == 0) {
+        struct message_bytes name;
+        if (!take_text(reading, row, field.message_name, &name)) {
+            return false;
+        }
+        *schema = (struct message_schema){
+            json_stream_member(reading->text, field.id_name, reading->arena).data, name.data};
+    }
     const json_t *given = json_object_get(row, field.name);
-    struct line text = json_is_object(given) || json_is_array(given)
+    struct line text = schema->id != NULL || json_is_object(given) || json_is_array(given)
                            ? json_stream_member(reading->text, field.name, reading->arena)
                            : (struct line){0};
     if (text.data != NULL) {
@@ -186,17 +197,37 @@ static bool take_message(const struct reading *reading, json_t *row, struct mess
     }
     message->topic = topic.data;
     message->partition = (int32_t)partition;
-    return take_content(reading, row, key_field, &message->key) &&
-           take_content(reading, row, value_field, &message->value) &&
+    return take_content(reading, row, key_field, &message->key, &message->key_schema) &&
+           take_content(reading, row, value_field, &message->value, &message->value_schema) &&
            take_headers(reading, row, message) && check_all_taken(reading, row);
+}
+
+/* A document may have integers beyond 64 bits.  All numbers then become reals, and the record's own
+ * are read again. */
+static json_t *load_record(struct line line, struct arena *arena, json_error_t *problem)
+{
+    static const char *const numbers[] = {"partition", "offset", "timestamp"};
+    const size_t flags = JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES;
+    json_t *row = json_loadb(line.data, line.length, flags, problem);
+    if (row != NULL || json_error_code(problem) != json_error_numeric_overflow) {
+        return row;
+    }
+    row = json_loadb(line.data, line.length, flags | JSON_DECODE_INT_AS_REAL, problem);
+    for (size_t i = 0; json_is_object(row) && i < sizeof numbers / sizeof *numbers; i++) {
+        struct line text = json_stream_member(line, numbers[i], arena);
+        if (text.data != NULL) {
+            json_object_set_new(row, numbers[i],
+                                json_loadb(text.data, text.length, JSON_DECODE_ANY, NULL));
+        }
+    }
+    return row;
 }
 
 bool message_from_json(struct message *message, struct line line, struct arena *arena,
                        char error[MESSAGE_ERROR_BYTES])
 {
     json_error_t problem;
-    json_t *row =
-        json_loadb(line.data, line.length, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &problem);
+    json_t *row = load_record(line, arena, &problem);
     bool is_good = json_is_object(row);
     if (is_good) {
         is_good = take_message(&(struct reading){line, arena, error}, row, message);

@@ -94,5 +94,15 @@ static bool encode(const void *parsed, const char *message, const char *json, si
     });
 }
 
-const schema_format schema_protobuf_format = {parse,  release, print,         reads,
-                                              decode, encode,  release_bytes, nullptr};
+static const char *message_of(const void *parsed, const uint8_t *payload, size_t length) noexcept
+{
+    std::string_view bytes(reinterpret_cast<const char *>(payload), length);
+    const pb::Descriptor *type = nullptr;
+    schema_error error = {};
+    attempt(&error, [&] { type = protobuf_message_of(schema_of(parsed), bytes); });
+    return type != nullptr && type != type->file()->message_type(0) ? type->full_name().c_str()
+                                                                    : nullptr;
+}
+
+const schema_format schema_protobuf_format = {parse,  release,       print,   reads,   decode,
+                                              encode, release_bytes, nullptr, nullptr, message_of};

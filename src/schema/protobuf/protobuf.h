@@ -130,6 +130,7 @@ void protobuf_check_required(pb::Message &message);
 std::unique_ptr<pb::Message> protobuf_unpack(const protobuf_schema &schema,
                                              const pb::Descriptor *type, std::string_view bytes,
                                              size_t &cost, size_t depth = 1);
+const pb::Descriptor *protobuf_message_of(const protobuf_schema &schema, std::string_view payload);
 std::string protobuf_decode(const protobuf_schema &schema, std::string_view payload);
 std::string protobuf_encode(const protobuf_schema &schema, const char *message,
                             std::string_view json);

@@ -210,6 +210,11 @@ static const pb::Descriptor *take_indexes(const protobuf_schema &schema, std::st
     return type;
 }
 
+const pb::Descriptor *protobuf_message_of(const protobuf_schema &schema, std::string_view payload)
+{
+    return take_indexes(schema, payload);
+}
+
 static std::string indexes_of(const protobuf_schema &schema, const pb::Descriptor *type)
 {
     auto zigzag = [](int number) {

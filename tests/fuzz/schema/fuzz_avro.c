@@ -77,6 +77,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
             encode(reader, json.data, json.length);
             memory_free(json.data);
         }
+        if (schema_decode_readable(reader, rest.text, rest.length, &json, &error)) {
+            encode(reader, json.data, json.length);
+            memory_free(json.data);
+        }
         encode(reader, rest.text, rest.length);
     }
     schema_free(reader);

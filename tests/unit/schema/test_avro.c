@@ -21,6 +21,8 @@
 #define ARRAY(items) "{`type`:`array`,`items`:" items "}"
 #define MAP(values) "{`type`:`map`,`values`:" values "}"
 #define LIST(type) RECORD("L", FIELD("v", type) "," FIELD("next", "[`null`,`L`]"))
+#define LOGICAL(type, name) "{`type`:`" type "`,`logicalType`:`" name "`}"
+#define DECIMAL "{`type`:`bytes`,`logicalType`:`decimal`,`precision`:6,`scale`:2}"
 #define BYTES(text) text, sizeof(text) - 1
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
@@ -290,6 +292,12 @@ static void records_convert_both_ways(void **state)
     static const struct record_case in_blocks[] = {
         {ARRAY("`int`"), "[1,2,3]", BYTES("\3\4\2\4\2\6\0")}};
     static const struct record_case shortened[] = {
+        {"`long`", "3.0", BYTES("\6")},
+        {"`double`", "100000000000000000000", BYTES("\x40\x8c\xb5\x78\x1d\xaf\x15\x44")},
+        {"[`long`,`float`]", "2.0", BYTES("\2\0\0\0\x40")},
+        {DECIMAL, "`12.34`", BYTES("\4\xd2")},
+        {"[`null`," DECIMAL "]", "1234e-2", BYTES("\2\4\4\xd2")},
+        {LOGICAL("long", "timestamp-millis"), "`1970-01-01 01:00+01:00`", BYTES("\0")},
         {LIST("`int`"), "{`v`:1,`next`:{`v`:2,`next`:null}}", BYTES("\2\2\4\0")},
         {"[`float`,`int`]", "1", BYTES("\2\2")},
         {"[`float`,`double`]", "2.0", BYTES("\2\0\0\0\0\0\0\0\x40")},
@@ -300,6 +308,40 @@ static void records_convert_both_ways(void **state)
     expect_records(both_ways, COUNT(both_ways), true, true);
     expect_records(in_blocks, COUNT(in_blocks), true, false);
     expect_records(shortened, COUNT(shortened), false, true);
+}
+
+static void logical_types_come_back_from_both_forms(void **state)
+{
+    (void)state;
+    static const struct record_case cases[] = {
+        {DECIMAL, "0.00", BYTES("\0")},
+        {DECIMAL, "0.53", BYTES("5")},
+        {DECIMAL, "1.28", BYTES("\0\x80")},
+        {DECIMAL, "-1.28", BYTES("\x80")},
+        {FIXED("3,`logicalType`:`decimal`,`precision`:4"), "-2", BYTES("\xff\xff\xfe")},
+        {FIXED("16,`logicalType`:`uuid`"), "`30313233-3435-3637-3839-6a6b6c6d6e6f`",
+         BYTES("0123456789jklmno")},
+        {LOGICAL("bytes", "decimal"), "`5`", BYTES("5")},
+        {LOGICAL("int", "date"), "`1969-12-31`", BYTES("\1")},
+        {LOGICAL("int", "date"), "-2147483648", BYTES("\xff\xff\xff\xff\x0f")},
+        {LOGICAL("long", "time-micros"), "`00:00:00.000001`", BYTES("\2")},
+        {LOGICAL("long", "local-timestamp-millis"), "`1969-12-31T23:59:59.999`", BYTES("\1")},
+        {LOGICAL("long", "timestamp-nanos"), "`1677-09-21T00:12:43.145224192Z`",
+         BYTES("\xff\xff\xff\xff\xff\xff\xff\xff\xff\1")},
+    };
+    expect_records(cases, COUNT(cases), false, true);
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct record_case plain = cases[i];
+        struct schema *schema = parse(plain.schema);
+        struct schema_bytes json;
+        assert_true(schema_decode_readable(schema, plain.payload, plain.length, &json, &error));
+        expect_text(json, plain.json);
+        assert_true(schema_decode(schema, plain.payload, plain.length, &json, &error));
+        plain.json = json.data;
+        expect_records(&plain, 1, false, true);
+        memory_free(json.data);
+        schema_free(schema);
+    }
 }
 
 static void records_that_do_not_fit_are_refused(void **state)
@@ -321,6 +363,19 @@ static void records_that_do_not_fit_are_refused(void **state)
         {RECORD("R", FIELD("x", "`R`")), "nesting of the record exceeds", BYTES("")},
     };
     static const char *const values[][3] = {
+        {"`long`", "9223372036854775808", "does not fit"},
+        {"`long`", "3.5", "does not fit"},
+        {"`string`", "3", "does not fit"},
+        {DECIMAL, "10000", "decimal(6,2)"},
+        {DECIMAL, "`12`", "without quotes"},
+        {DECIMAL, "`much`", "decimal(6,2)"},
+        {"[`null`," DECIMAL "]", "0.001", "decimal(6,2)"},
+        {LOGICAL("string", "uuid"), "`nope`", "a uuid"},
+        {LOGICAL("int", "date"), "`2026-02-29`", "a date"},
+        {LOGICAL("int", "time-millis"), "86400000", "a time-millis"},
+        {LOGICAL("int", "time-millis"), "`10:00:00.0001`", "a time-millis"},
+        {LOGICAL("long", "timestamp-millis"), "`2026-03-01T10:00:00`", "a timestamp"},
+        {LOGICAL("long", "timestamp-nanos"), "`2300-03-01T10:00:00Z`", "a timestamp"},
         {"`int`", "2147483648", "does not fit the type 'int'"},
         {"`float`", "1e39", "does not fit"},
         {"`bytes`", "`€`", "does not fit"},
@@ -469,6 +524,7 @@ static void deep_records_and_loose_namespaces_are_taken(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(logical_types_come_back_from_both_forms),
         cmocka_unit_test(deep_records_and_loose_namespaces_are_taken),
         cmocka_unit_test(schemas_are_printed_as_java_prints_them),
         cmocka_unit_test(invalid_schemas_are_refused_with_the_cause),
