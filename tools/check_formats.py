@@ -70,7 +70,7 @@ CODECS = (
     Codec("share-group-records", "SHARE_RECORD_VERSION", "consumer/share/share_records.c", enums="share_record_type"),
     Codec("transaction-snapshot", "SNAPSHOT_VERSION", "txn/snapshot.c"),
     Codec("transaction-records", "(KEY|VALUE)_VERSION", "txn/records.c", enums="txn_status"),
-    Codec("registry-records", "CLUSTER_LEVEL_REGISTRY", "registry/record.c", r"key_of|\w*value_of"),
+    Codec("registry-records", "CLUSTER_LEVEL_(REGISTRY|SHARE_LOCKS)", "registry/record.c", r"key_of|hash_\w+|\w*value_of"),
     Codec("registry-snapshot", "SNAPSHOT_VERSION", "registry/snapshot.c"),
     Codec("share-snapshot", "SNAPSHOT_VERSION", "share/table.c"),
     Codec("share-records", "(KEY|VALUE|FIELDS)_VERSION", "share/records.c", enums="stored_state"),

@@ -81,8 +81,12 @@ const struct registry_entry *registry_look_up(const struct registry_work *work,
     registry_for_each(work->table, INDEX_GUIDS, registry_at_guid(&work->guid), known)
     {
         const struct registry_entry *use = highest_use(work, registry_id_of(known), filter);
+        registry_content stored = *known->schema->content;
+        if (work->request->action == REGISTRY_LOOK_UP && work->content.metadata.length == 0) {
+            stored.metadata.length = 0;
+        }
         if (use != NULL && (best == NULL || use->place.version > best->place.version) &&
-            registry_content_same(use->schema->content, &work->content)) {
+            registry_content_same(&stored, &work->content)) {
             best = use;
         }
     }
@@ -108,7 +112,7 @@ static const struct registry_entry *find_schema(const struct registry_work *work
     registry_for_each(work->table, INDEX_GUIDS, registry_at_guid(&work->request->guid), known)
     {
         const struct registry_entry *use = some_use(work, registry_id_of(known));
-        if (use != NULL) {
+        if (use != NULL && uuid_equal(&use->schema->guid, &work->request->guid)) {
             return use;
         }
     }
@@ -223,6 +227,24 @@ static void list(struct registry_work *work, struct listing listing)
     }
 }
 
+/* Returns the place from which on the subject has as many versions as the request wants. */
+static struct registry_place start_of_newest(const struct registry_work *work,
+                                             enum registry_index index)
+{
+    struct registry_place place = registry_at(work->request->subject, 0);
+    int32_t highest = INT32_MAX;
+    for (int32_t i = 0; i < work->request->newest_count && i < REGISTRY_PAGE_ENTRIES; i++) {
+        const struct registry_entry *version =
+            registry_last(work->table, index, registry_at(place.name, highest));
+        if (version == NULL) {
+            break;
+        }
+        place.version = version->place.version;
+        highest = place.version - 1;
+    }
+    return place;
+}
+
 void registry_read(struct registry_work *work)
 {
     const struct call_registry_request *request = work->request;
@@ -250,7 +272,8 @@ void registry_read(struct registry_work *work)
         break;
     case REGISTRY_LIST_VERSIONS:
         if (registry_need_version(work, index, REGISTRY_LATEST) != NULL) {
-            list(work, (struct listing){index, from, has_name, show_version});
+            list(work,
+                 (struct listing){index, start_of_newest(work, index), has_name, show_version});
         }
         break;
     case REGISTRY_LIST_USES:

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/big_endian.h"
 #include "base/escape.h"
+#include "base/memory.h"
 
 #include <jansson.h>
 #define OPENSSL_SUPPRESS_DEPRECATED /* a GUID protects nothing, and needs MD5 under FIPS too */
@@ -16,7 +17,8 @@
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 
 /* By kind.  Confluent's registry skips a NOOP, whatever its value is. */
-static const char *const key_types[] = {"CONFIG", "MODE", "SCHEMA", "DELETE_SUBJECT", "NOOP"};
+static const char *const key_types[] = {"CONFIG",         "MODE", "SCHEMA",
+                                        "DELETE_SUBJECT", "NOOP", "NOOP"};
 static const char *const setting_members[] = {"compatibilityLevel", "mode"};
 
 /* ---- Values ---- */
@@ -42,6 +44,14 @@ const char *registry_setting_find(enum registry_record_kind kind, struct wire_st
     return found != NULL ? *found : NULL;
 }
 
+const char *registry_option_find(enum registry_option option, struct wire_string name)
+{
+    static const char *const values[REGISTRY_OPTIONS][2] = {{"true", "false"},
+                                                            {"STRICT", "LENIENT"}};
+    const char *const *found = find(values[option], COUNT(values[option]), name);
+    return found != NULL ? *found : NULL;
+}
+
 const char *registry_type_find(struct wire_string name)
 {
     static const char *const types[] = {"AVRO", "JSON", "PROTOBUF"};
@@ -58,6 +68,39 @@ bool registry_name_is_valid(struct wire_string name)
     return step > 0;
 }
 
+static json_t *parse(struct wire_bytes bytes)
+{
+    return bytes.length > 0
+               ? json_loadb((const char *)bytes.data, (size_t)bytes.length, JSON_ALLOW_NUL, NULL)
+               : NULL;
+}
+
+/* The caller frees the text.  Returns NULL for no metadata. */
+static char *print_metadata(const json_t *metadata)
+{
+    if (json_object_size(metadata) == 0) {
+        return NULL;
+    }
+    size_t length = json_dumpb(metadata, NULL, 0, JSON_COMPACT);
+    char *text = memory_allocate_zeroed(length + 1);
+    (void)json_dumpb(metadata, text, length, JSON_COMPACT | JSON_SORT_KEYS);
+    return text;
+}
+
+/* Metadata must come back from a record with the same bytes. */
+static bool is_valid_metadata(struct wire_bytes bytes)
+{
+    json_t *metadata = bytes.length <= REGISTRY_METADATA_BYTES_MAX ? parse(bytes) : NULL;
+    char *text = print_metadata(metadata);
+    bool is_valid =
+        bytes.length == 0 ||
+        (text != NULL &&
+         wire_string_equal((struct wire_string){(const char *)bytes.data, bytes.length}, text));
+    memory_free(text);
+    json_decref(metadata);
+    return is_valid;
+}
+
 bool registry_content_is_valid(const registry_content *content)
 {
     bool is_valid = registry_type_find(content->type) != NULL && content->text.length >= 0 &&
@@ -69,7 +112,32 @@ bool registry_content_is_valid(const registry_content *content)
         is_valid = registry_name_is_valid(reference->name) &&
                    registry_name_is_valid(reference->subject) && reference->version > 0;
     }
-    return is_valid;
+    return is_valid && is_valid_metadata(content->metadata);
+}
+
+/* Takes a string, or an array of strings. */
+static void hash_strings(MD5_CTX *md5, const json_t *value)
+{
+    for (size_t i = 0; i < (json_is_array(value) ? json_array_size(value) : 1); i++) {
+        const json_t *string = json_is_array(value) ? json_array_get(value, i) : value;
+        MD5_Update(md5, json_string_value(string), json_string_length(string));
+    }
+}
+
+static void hash_metadata(MD5_CTX *md5, struct wire_bytes bytes)
+{
+    static const char *const maps[] = {"tags", "properties"};
+    json_t *metadata = parse(bytes);
+    MD5_Update(md5, "\1", 1);
+    for (size_t i = 0; i < COUNT(maps); i++) {
+        json_t *map = json_object_get(metadata, maps[i]);
+        for (void *at = json_object_iter(map); at != NULL; at = json_object_iter_next(map, at)) {
+            MD5_Update(md5, json_object_iter_key(at), json_object_iter_key_len(at));
+            hash_strings(md5, json_object_iter_value(at));
+        }
+    }
+    hash_strings(md5, json_object_get(metadata, "sensitive"));
+    json_decref(metadata);
 }
 
 struct uuid registry_guid_of(const registry_content *content)
@@ -85,9 +153,19 @@ struct uuid registry_guid_of(const registry_content *content)
         MD5_Update(&md5, reference->subject.data, (size_t)reference->subject.length);
         MD5_Update(&md5, version, sizeof version);
     }
+    if (content->metadata.length > 0) {
+        hash_metadata(&md5, content->metadata);
+    }
     struct uuid guid;
     MD5_Final(guid.bytes, &md5);
     return guid;
+}
+
+struct uuid registry_bare_guid_of(const registry_content *content)
+{
+    registry_content bare = *content;
+    bare.metadata.length = 0;
+    return registry_guid_of(&bare);
 }
 
 /* ---- Writing ---- */
@@ -103,6 +181,10 @@ static json_t *key_of(const struct registry_record *record)
     if (record->kind == REGISTRY_RECORD_USED_ID) {
         return json_pack("{ss so si}", "keytype", type, "subject",
                          json_sprintf(":.flotilla:%d", record->id), "magic", 0);
+    }
+    if (record->kind == REGISTRY_RECORD_RESERVATION) {
+        return json_pack("{ss so si}", "keytype", type, "subject",
+                         json_sprintf(":.flotilla:1-%d", record->id), "magic", 0);
     }
     json_t *subject = string_or_null(record->subject);
     return record->kind == REGISTRY_RECORD_SCHEMA
@@ -123,11 +205,21 @@ static json_t *schema_value_of(const struct registry_record *record)
                                         reference->version));
     }
     const char *type = registry_type_find(content->type);
-    return json_pack("{so si si ss* so* ss% sb}", "subject", string_or_null(record->subject),
-                     "version", record->version, "id", record->id, "schemaType",
-                     strcmp(type, "AVRO") != 0 ? type : NULL, "references", references, "schema",
+    return json_pack("{so si si ss* so* so* ss% sb so*}", "subject",
+                     string_or_null(record->subject), "version", record->version, "id", record->id,
+                     "schemaType", strcmp(type, "AVRO") != 0 ? type : NULL, "references",
+                     references, "metadata", parse(content->metadata), "schema",
                      content->text.length > 0 ? (const char *)content->text.data : "",
-                     (size_t)content->text.length, "deleted", record->is_deleted);
+                     (size_t)content->text.length, "deleted", record->is_deleted, "owner",
+                     record->owner.length > 0 ? string_or_null(record->owner) : NULL);
+}
+
+static json_t *setting_value_of(const struct registry_record *record)
+{
+    const char *normalize = record->options[REGISTRY_NORMALIZE];
+    return json_pack("{ss* so* ss*}", setting_members[record->kind], record->setting, "normalize",
+                     normalize != NULL ? json_boolean(strcmp(normalize, "true") == 0) : NULL,
+                     "compatibilityPolicy", record->options[REGISTRY_POLICY]);
 }
 
 static json_t *value_of(const struct registry_record *record)
@@ -143,10 +235,12 @@ static json_t *value_of(const struct registry_record *record)
         return json_pack("{si ss ss}", "id", record->id, "schemaType",
                          registry_type_find(record->content.type), "md5",
                          uuid_format(&record->guid, guid));
+    case REGISTRY_RECORD_RESERVATION:
+        return json_pack("{si}", "maxId", record->id);
     case REGISTRY_RECORD_CONFIG:
     case REGISTRY_RECORD_MODE:
     default:
-        return json_pack("{ss}", setting_members[record->kind], record->setting);
+        return setting_value_of(record);
     }
 }
 
@@ -216,11 +310,30 @@ static bool read_schema(struct registry_record *record, const json_t *value)
     struct wire_string text = string_at(value, "schema");
     content->text = (struct wire_bytes){(const uint8_t *)text.data, text.length};
     record->is_deleted = json_is_true(json_object_get(value, "deleted"));
+    if (registry_name_is_valid(string_at(value, "owner"))) {
+        record->owner = string_at(value, "owner");
+    }
     if (record->id == 0 || !registry_content_is_valid(content)) {
         return false;
     }
     record->guid = registry_guid_of(content);
     return true;
+}
+
+static bool read_setting(struct registry_record *record, const json_t *value)
+{
+    record->setting =
+        registry_setting_find(record->kind, string_at(value, setting_members[record->kind]));
+    if (record->kind == REGISTRY_RECORD_CONFIG) {
+        const json_t *normalize = json_object_get(value, "normalize");
+        if (json_is_boolean(normalize)) {
+            record->options[REGISTRY_NORMALIZE] = registry_option_find(
+                REGISTRY_NORMALIZE, wire_string_from(json_is_true(normalize) ? "true" : "false"));
+        }
+        record->options[REGISTRY_POLICY] =
+            registry_option_find(REGISTRY_POLICY, string_at(value, "compatibilityPolicy"));
+    }
+    return record->setting != NULL || registry_has_options(record->options);
 }
 
 static bool read_record(struct registry_record *record, const json_t *key, const json_t *value)
@@ -240,23 +353,20 @@ static bool read_record(struct registry_record *record, const json_t *key, const
         record->version = number_at(value, "version");
         return has_subject && (record->is_tombstone || record->version > 0);
     case REGISTRY_RECORD_USED_ID:
-        return record->id > 0 && registry_type_find(type) != NULL &&
+    case REGISTRY_RECORD_RESERVATION:
+        if (record->id == 0) {
+            record->kind = REGISTRY_RECORD_RESERVATION;
+            record->id = number_at(value, "maxId");
+            return record->id > 0;
+        }
+        return registry_type_find(type) != NULL &&
                uuid_parse(&record->guid, md5.data, wire_string_bytes(md5));
     case REGISTRY_RECORD_CONFIG:
     case REGISTRY_RECORD_MODE:
     default:
-        record->setting =
-            registry_setting_find(record->kind, string_at(value, setting_members[record->kind]));
         return (has_subject || record->subject.length == 0) &&
-               (record->is_tombstone || record->setting != NULL);
+               (record->is_tombstone || read_setting(record, value));
     }
-}
-
-static json_t *parse(struct wire_bytes bytes)
-{
-    return bytes.length > 0
-               ? json_loadb((const char *)bytes.data, (size_t)bytes.length, JSON_ALLOW_NUL, NULL)
-               : NULL;
 }
 
 bool registry_record_read(struct wire_bytes key, struct wire_bytes value,
@@ -267,15 +377,19 @@ bool registry_record_read(struct wire_bytes key, struct wire_bytes value,
     json_t *value_json = parse(value);
     const char *const *type = find(key_types, COUNT(key_types), string_at(key_json, "keytype"));
     registry_reference references[REGISTRY_REFERENCES_MAX];
+    char *metadata = print_metadata(json_object_get(value_json, "metadata"));
     struct registry_record record = {
         .kind = type != NULL ? (enum registry_record_kind)(type - key_types) : 0,
         .is_tombstone = value.length < 0,
         .content.references = references,
+        .content.metadata = {(const uint8_t *)metadata,
+                             metadata != NULL ? (int32_t)strlen(metadata) : 0},
     };
     bool is_valid = type != NULL && read_record(&record, key_json, value_json);
     if (is_valid) {
         take(context, &record);
     }
+    memory_free(metadata);
     json_decref(key_json);
     json_decref(value_json);
     return is_valid;

@@ -14,10 +14,11 @@
 
 #include "wire/call_registry.h"
 
-#define REGISTRY_CALL_VERSION 0
+#define REGISTRY_CALL_VERSION 1
 #define REGISTRY_LATEST (-1)
 #define REGISTRY_NAME_BYTES_MAX 1024 /* of a subject, and of the name of a reference */
 #define REGISTRY_TEXT_BYTES_MAX (1 << 20)
+#define REGISTRY_METADATA_BYTES_MAX (64 << 10)
 #define REGISTRY_REFERENCES_MAX 100
 #define REGISTRY_PAGE_ENTRIES 1000 /* also the most records of a write */
 
@@ -29,15 +30,16 @@ enum registry_action {
     REGISTRY_LOOK_UP,       /* subject, schema, filter: the highest version with this schema */
     REGISTRY_LIST_SUBJECTS, /* subject as a prefix, filter: the latest version of each */
     REGISTRY_LIST_SCHEMAS,  /* subject as a prefix, filter: all versions of each */
-    REGISTRY_LIST_VERSIONS, /* subject, filter */
+    REGISTRY_LIST_VERSIONS, /* subject, filter, newest_count */
     REGISTRY_LIST_USES,     /* id, filter: the versions with this id */
     REGISTRY_LIST_REFERRERS, /* subject, version: an entry for each live id that refers to it */
     REGISTRY_REGISTER,       /* subject, schema, stamp; id and version in mode IMPORT: the entry */
     REGISTRY_DELETE_VERSION, /* subject, version, is_permanent: versions */
     REGISTRY_DELETE_SUBJECT, /* subject, is_permanent: versions */
-    REGISTRY_SET_LEVEL,      /* subject or none, setting or none */
-    REGISTRY_SET_MODE,       /* the same, and is_forced */
+    REGISTRY_SET_LEVEL,      /* subject or none; setting, normalize, policy, or none to delete */
+    REGISTRY_SET_MODE,       /* subject or none, setting or none, is_forced */
     REGISTRY_RESTORE,        /* records of _schemas in their order; an empty value deletes */
+    REGISTRY_RESERVE_IDS,    /* id: only an import can give the ids up to this one */
     REGISTRY_ACTIONS,
 };
 
@@ -76,6 +78,13 @@ enum registry_code {
 
 #define REGISTRY_SILENCE                                                                           \
     "The leader of _schemas did not answer: check whether a change took effect, then try again."
+
+#define REGISTRY_NEEDS_UPGRADE "needs flotilla.version 12: run `flotilla cluster upgrade`."
+
+static inline bool registry_has_own_config(const struct call_registry_response *response)
+{
+    return response->has_own_level || response->has_own_normalize || response->has_own_policy;
+}
 
 static inline bool registry_action_writes(int action)
 {

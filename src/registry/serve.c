@@ -53,6 +53,7 @@ static bool take_schema(struct registry_work *work)
     }
     work->content = (registry_content){.type = given->type,
                                        .text = given->text,
+                                       .metadata = given->metadata,
                                        .references = work->references,
                                        .references_count = given->references_count};
     for (int32_t i = 0; i < given->references_count; i++) {
@@ -93,6 +94,16 @@ static struct wire_string setting_of(const struct registry_work *work,
                                                                            : defaults[kind]);
 }
 
+static struct wire_string option_of(const struct registry_work *work, enum registry_option option,
+                                    bool *is_own)
+{
+    const struct registry_subject *own = registry_subject_find(work->table, work->request->subject);
+    *is_own = own != NULL && own->options[option] != NULL;
+    const struct registry_subject *owner =
+        *is_own ? own : registry_subject_find(work->table, wire_string_from(""));
+    return wire_string_or_empty(wire_string_from(owner != NULL ? owner->options[option] : NULL));
+}
+
 static uint64_t mix_text(uint64_t hash, struct wire_string text)
 {
     for (int32_t i = 0; i < text.length; i++) {
@@ -109,14 +120,22 @@ static void describe_subject(struct registry_work *work)
         registry_subject_find(work->table, work->request->subject);
     response->level = setting_of(work, REGISTRY_RECORD_CONFIG, &response->has_own_level);
     response->mode = setting_of(work, REGISTRY_RECORD_MODE, &response->has_own_mode);
+    response->normalize = option_of(work, REGISTRY_NORMALIZE, &response->has_own_normalize);
+    response->policy = option_of(work, REGISTRY_POLICY, &response->has_own_policy);
     uint64_t hash = mix_text(subject != NULL ? subject->live_sum : 0, response->level);
+    hash = mix_text(mix_text(hash, response->normalize), response->policy);
     response->stamp = (int64_t)mix_text(hash, response->mode);
 }
 
 struct registry_outcome registry_serve(const struct registry_table *table,
-                                       const struct call_registry_request *request, int64_t wall_ms)
+                                       const struct call_registry_request *request, int16_t version,
+                                       int64_t wall_ms)
 {
     struct registry_work work = {.table = table, .request = request};
+    work.response.is_extended = version > 0;
+    work.response.highest_id = registry_highest_id(table);
+    size_t free_bytes = table->bytes < table->bytes_max ? table->bytes_max - table->bytes : 0;
+    work.response.free_bytes = free_bytes < INT64_MAX ? (int64_t)free_bytes : INT64_MAX;
     struct registry_outcome outcome = {0};
     describe_subject(&work);
     if (!check(&work)) {
@@ -135,7 +154,7 @@ struct registry_outcome registry_serve(const struct registry_table *table,
     }
     struct wire_writer writer;
     wire_writer_init(&writer, 256);
-    call_registry_response_encode(&work.response, REGISTRY_CALL_VERSION, &writer);
+    call_registry_response_encode(&work.response, version, &writer);
     outcome.response = wire_writer_take(&writer);
     memory_free(work.response.entries);
     memory_free(work.response.versions);

@@ -96,6 +96,13 @@ struct registry_entry *registry_version_find(const struct registry_table *table,
                                       : registry_find(table, index, registry_at(subject, version));
 }
 
+int32_t registry_highest_id(const struct registry_table *table)
+{
+    const struct ordered_node *last = ordered_set_previous(&table->indexes[INDEX_IDS], NULL);
+    int32_t given = last != NULL ? ((const struct registry_entry *)last)->place.id : 0;
+    return given > table->reserved_id ? given : table->reserved_id;
+}
+
 bool registry_is_live(const struct registry_table *table, const struct registry_entry *version)
 {
     return registry_find(table, INDEX_LIVE,
@@ -105,7 +112,7 @@ bool registry_is_live(const struct registry_table *table, const struct registry_
 /* Counts the name too, because a snapshot repeats it. */
 static size_t bytes_of_entry(enum registry_index index, struct registry_place place)
 {
-    bool has_name = index == INDEX_SUBJECTS || index == INDEX_VERSIONS;
+    bool has_name = index == INDEX_SUBJECTS || index == INDEX_VERSIONS || index == INDEX_OWNERS;
     return (index <= INDEX_IDS ? 2 * ENTRY_BYTES : ENTRY_BYTES) +
            (has_name ? (size_t)place.name.length : 0);
 }
@@ -139,7 +146,8 @@ static bool set(struct registry_table *table, enum registry_index index,
 
 size_t registry_content_bytes(const registry_content *content)
 {
-    size_t bytes = sizeof *content + (size_t)content->text.length;
+    size_t bytes =
+        sizeof *content + (size_t)content->text.length + (size_t)content->metadata.length;
     for (int32_t i = 0; i < content->references_count; i++) {
         const registry_reference *reference = &content->references[i];
         bytes += sizeof *reference + (size_t)(reference->name.length + reference->subject.length);
@@ -162,6 +170,7 @@ static registry_content *copy_content(const registry_content *content)
     copy->references = copy_to(&end, content->references,
                                (size_t)content->references_count * sizeof *content->references);
     copy->text.data = copy_to(&end, content->text.data, (size_t)content->text.length);
+    copy->metadata.data = copy_to(&end, content->metadata.data, (size_t)content->metadata.length);
     for (int32_t i = 0; i < copy->references_count; i++) {
         registry_reference *reference = &copy->references[i];
         reference->name.data = copy_to(&end, reference->name.data, (size_t)reference->name.length);
@@ -171,13 +180,18 @@ static registry_content *copy_content(const registry_content *content)
     return copy;
 }
 
+static bool are_same_bytes(struct wire_bytes left, struct wire_bytes right)
+{
+    return left.length == right.length && (left.length == 0 || left.data == right.data ||
+                                           memcmp(left.data, right.data, (size_t)left.length) == 0);
+}
+
 bool registry_content_same(const registry_content *left, const registry_content *right)
 {
     bool is_same = wire_string_same(left->type, right->type) &&
                    left->references_count == right->references_count &&
-                   left->text.length == right->text.length &&
-                   (left->text.length == 0 || left->text.data == right->text.data ||
-                    memcmp(left->text.data, right->text.data, (size_t)left->text.length) == 0);
+                   are_same_bytes(left->text, right->text) &&
+                   are_same_bytes(left->metadata, right->metadata);
     for (int32_t i = 0; is_same && i < left->references_count; i++) {
         is_same = wire_string_same(left->references[i].name, right->references[i].name) &&
                   wire_string_same(left->references[i].subject, right->references[i].subject) &&
@@ -218,6 +232,8 @@ static void index_content(struct registry_table *table, struct registry_schema *
     struct registry_place place = registry_at_guid(&schema->guid);
     place.last = schema->entry.place.id;
     (void)set(table, INDEX_GUIDS, place, schema, is_present);
+    place.name = registry_at_guid(&schema->bare_guid).name;
+    (void)set(table, INDEX_GUIDS, place, schema, is_present);
     for (int32_t i = 0; i < schema->content->references_count; i++) {
         place.name = schema->content->references[i].subject;
         place.version = schema->content->references[i].version;
@@ -225,6 +241,52 @@ static void index_content(struct registry_table *table, struct registry_schema *
     }
     size_t bytes = registry_content_bytes(schema->content);
     table->bytes += is_present ? bytes : 0 - bytes;
+}
+
+/* ---- Owners ---- */
+
+/* Each version counts as if it had its subject and schema alone, so the order of records is free.
+ */
+static size_t owned_bytes(const struct registry_entry *version)
+{
+    const registry_content *content = version->schema->content;
+    return (size_t)(INDEXES + 2 + content->references_count) * ENTRY_BYTES +
+           2 * (size_t)version->place.name.length +
+           (size_t)version->owner->entry.place.name.length + registry_content_bytes(content);
+}
+
+static void disown(struct registry_table *table, struct registry_entry *version)
+{
+    struct registry_owner *owner = version->owner;
+    if (owner == NULL) {
+        return;
+    }
+    table->bytes -= (size_t)owner->entry.place.name.length;
+    owner->bytes -= owned_bytes(version);
+    version->owner = NULL;
+    if (owner->bytes == 0) {
+        (void)set(table, INDEX_OWNERS, owner->entry.place, NULL, false);
+    }
+}
+
+static void set_owner(struct registry_table *table, struct registry_entry *version,
+                      struct wire_string name)
+{
+    disown(table, version);
+    if (name.length == 0) {
+        return;
+    }
+    struct registry_owner *owner =
+        (struct registry_owner *)registry_find(table, INDEX_OWNERS, registry_at(name, 0));
+    if (owner == NULL) {
+        owner = memory_allocate_zeroed(sizeof *owner + (size_t)name.length);
+        owner->entry.place.name =
+            (struct wire_string){memcpy(owner->name, name.data, (size_t)name.length), name.length};
+        add(table, INDEX_OWNERS, &owner->entry);
+    }
+    version->owner = owner;
+    owner->bytes += owned_bytes(version);
+    table->bytes += (size_t)name.length; /* a snapshot repeats the name */
 }
 
 /* ---- Versions ---- */
@@ -246,6 +308,7 @@ static void remove_version(struct registry_table *table, struct registry_subject
     struct registry_schema *schema = version->schema;
     struct registry_place place = version->place;
     set_live(table, subject, version, false);
+    disown(table, version);
     (void)set(table, INDEX_VERSIONS, place, NULL, false);
     place.id = schema->entry.place.id;
     (void)set(table, INDEX_USES, place, NULL, false);
@@ -271,6 +334,9 @@ static void take_version(struct registry_table *table, struct registry_subject *
     struct registry_schema *schema = take_id(table, record);
     if (schema->content == NULL) {
         schema->content = copy_content(&record->content);
+        schema->bare_guid = record->content.metadata.length > 0
+                                ? registry_bare_guid_of(&record->content)
+                                : schema->guid;
         index_content(table, schema, true);
     }
     if (set(table, INDEX_VERSIONS, place, schema, true)) {
@@ -279,7 +345,9 @@ static void take_version(struct registry_table *table, struct registry_subject *
         subject->version_count++;
         schema->version_count++;
     }
-    set_live(table, subject, registry_find(table, INDEX_VERSIONS, place), !record->is_deleted);
+    struct registry_entry *version = registry_find(table, INDEX_VERSIONS, place);
+    set_live(table, subject, version, !record->is_deleted);
+    set_owner(table, version, record->owner);
 }
 
 /* ---- Records ---- */
@@ -306,6 +374,10 @@ void registry_take(struct registry_table *table, const struct registry_record *r
         (void)take_id(table, record);
         return;
     }
+    if (record->kind == REGISTRY_RECORD_RESERVATION) {
+        table->reserved_id = record->id > table->reserved_id ? record->id : table->reserved_id;
+        return;
+    }
     struct registry_subject *subject = take_subject(table, record->subject);
     if (record->kind == REGISTRY_RECORD_SCHEMA) {
         take_version(table, subject, record);
@@ -318,9 +390,13 @@ void registry_take(struct registry_table *table, const struct registry_record *r
         }
     } else {
         subject->settings[record->kind] = record->setting;
+        if (record->kind == REGISTRY_RECORD_CONFIG) {
+            memcpy(subject->options, record->options, sizeof subject->options);
+        }
     }
     if (subject->version_count == 0 && subject->settings[REGISTRY_RECORD_CONFIG] == NULL &&
-        subject->settings[REGISTRY_RECORD_MODE] == NULL) {
+        subject->settings[REGISTRY_RECORD_MODE] == NULL &&
+        !registry_has_options(subject->options)) {
         (void)set(table, INDEX_SUBJECTS, subject->entry.place, NULL, false);
     }
 }
@@ -365,6 +441,7 @@ void registry_table_clear(struct registry_table *table)
         ordered_set_clear(&table->indexes[i]);
     }
     table->bytes = 0;
+    table->reserved_id = 0;
 }
 
 void registry_table_free(struct registry_table *table)

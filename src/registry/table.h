@@ -38,8 +38,9 @@ struct registry_outcome {
     bool purges;          /* the batches of registry_purge() follow, before the response */
 };
 
+/* version: of the request.  Version 0 adds nothing that feature level 6 lacks. */
 struct registry_outcome registry_serve(const struct registry_table *table,
-                                       const struct call_registry_request *request,
+                                       const struct call_registry_request *request, int16_t version,
                                        int64_t wall_ms);
 /* Returns the next batch of a subject's hard deletion, or NULL when no version is left. */
 struct buf *registry_purge(const struct registry_table *table, struct wire_string subject,

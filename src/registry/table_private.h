@@ -21,8 +21,9 @@ enum registry_index {
     INDEX_VERSIONS,  /* name of the subject, version */
     INDEX_LIVE,      /* the same, without soft-deleted versions */
     INDEX_USES,      /* id, name of the subject, version */
-    INDEX_GUIDS,     /* the GUID as name, last: the id; only schemas with content */
+    INDEX_GUIDS,     /* either GUID as name, last: the id; only schemas with content */
     INDEX_REFERRERS, /* name and version that a reference names, last: the id of its schema */
+    INDEX_OWNERS,    /* name: a registry_owner */
     INDEXES,
 };
 
@@ -37,12 +38,21 @@ struct registry_place {
 struct registry_entry {
     struct ordered_node node;
     struct registry_place place;
-    struct registry_schema *schema; /* NULL for a subject */
+    struct registry_schema *schema; /* NULL for a subject or an owner */
+    struct registry_owner *owner;   /* only in INDEX_VERSIONS; NULL: nobody */
+};
+
+/* A user, while versions that this user has registered exist. */
+struct registry_owner {
+    struct registry_entry entry;
+    size_t bytes;
+    char name[];
 };
 
 struct registry_subject {
     struct registry_entry entry;
     const char *settings[REGISTRY_SETTINGS]; /* NULL: none of its own */
+    const char *options[REGISTRY_OPTIONS];   /* the same */
     uint32_t version_count;
     uint64_t live_sum; /* of a hash of each live version and its id */
     char name[];
@@ -52,6 +62,7 @@ struct registry_subject {
 struct registry_schema {
     struct registry_entry entry;
     struct uuid guid;
+    struct uuid bare_guid; /* without the metadata; only with content */
     const char *type;
     uint32_t version_count;
     uint32_t live_count;
@@ -62,6 +73,7 @@ struct registry_table {
     struct ordered_set indexes[INDEXES];
     size_t bytes;
     size_t bytes_max;
+    int32_t reserved_id; /* new schemas get higher ids */
 };
 
 /* ---- table.c ---- */
@@ -85,6 +97,8 @@ struct registry_schema *registry_schema_find(const struct registry_table *table,
 struct registry_entry *registry_version_find(const struct registry_table *table,
                                              enum registry_index index, struct wire_string subject,
                                              int32_t version);
+/* Returns the highest id that is given or reserved, or 0. */
+int32_t registry_highest_id(const struct registry_table *table);
 /* Takes an entry whose place names a version. */
 bool registry_is_live(const struct registry_table *table, const struct registry_entry *version);
 
@@ -109,6 +123,11 @@ static inline struct registry_place registry_at_guid(const struct uuid *guid)
 static inline int32_t registry_id_of(const struct registry_entry *entry)
 {
     return entry->schema->entry.place.id;
+}
+
+static inline struct wire_string registry_owner_of(const struct registry_entry *version)
+{
+    return version->owner != NULL ? version->owner->entry.place.name : wire_string_from("");
 }
 
 /* Spreads the bits, alike on every broker: the finalizer of SplitMix64. */
@@ -153,7 +172,8 @@ struct call_registry_response_entry *registry_answer_with(struct registry_work *
 /* Returns a version of the request's subject, or NULL after refusing the request. */
 const struct registry_entry *registry_need_version(struct registry_work *work,
                                                    enum registry_index index, int32_t version);
-/* Returns the subject's highest version with the schema of the request, or NULL. */
+/* Returns the subject's highest version with the schema of the request, or NULL.  A look-up
+ * without metadata finds a version with any. */
 const struct registry_entry *registry_look_up(const struct registry_work *work,
                                               enum registry_filter filter);
 void registry_read(struct registry_work *work);

@@ -25,6 +25,25 @@ static bool check_room(struct registry_work *work)
                            work->table->bytes_max >> 20);
 }
 
+/* Users whose names cannot be stored share one. */
+static struct wire_string owner_of(const struct registry_work *work)
+{
+    struct wire_string name = work->request->owner;
+    return name.length == 0 || registry_name_is_valid(name) ? name : wire_string_from("?");
+}
+
+/* A user may hold as much as is still free, so every user leaves room for the next one. */
+static bool check_share(struct registry_work *work)
+{
+    const struct registry_owner *owner = (const struct registry_owner *)registry_find(
+        work->table, INDEX_OWNERS, registry_at(owner_of(work), 0));
+    return owner == NULL || owner->bytes < (size_t)work->response.free_bytes ||
+           registry_refuse(work, REGISTRY_TOO_LARGE,
+                           "The schemas of user '%.*s' take %zu KiB, more than the registry has "
+                           "left for others: delete some permanently.",
+                           TEXT(owner->entry.place.name), owner->bytes >> 10);
+}
+
 /* ---- Records ---- */
 
 static struct registry_record record_of(const struct registry_entry *version)
@@ -34,6 +53,7 @@ static struct registry_record record_of(const struct registry_entry *version)
                                     .version = version->place.version,
                                     .id = registry_id_of(version),
                                     .guid = version->schema->guid,
+                                    .owner = registry_owner_of(version),
                                     .content = *version->schema->content};
 }
 
@@ -158,10 +178,7 @@ static int32_t choose_id(struct registry_work *work)
             return registry_id_of(known);
         }
     }
-    const struct ordered_node *highest =
-        ordered_set_previous(&work->table->indexes[INDEX_IDS], NULL);
-    return after(work, highest != NULL ? ((const struct registry_entry *)highest)->place.id : 0,
-                 "id");
+    return after(work, registry_highest_id(work->table), "id");
 }
 
 static bool check_fit(struct registry_work *work, const struct registry_record *record)
@@ -181,16 +198,23 @@ static bool check_fit(struct registry_work *work, const struct registry_record *
                            TEXT(record->subject), registry_id_of(old), record->id);
 }
 
+static struct registry_record new_version(const struct registry_work *work, int32_t id,
+                                          int32_t version)
+{
+    return (struct registry_record){.kind = REGISTRY_RECORD_SCHEMA,
+                                    .subject = work->request->subject,
+                                    .version = version,
+                                    .id = id,
+                                    .guid = work->guid,
+                                    .owner = owner_of(work),
+                                    .content = work->content};
+}
+
 static bool write_version(struct registry_work *work, int32_t id, int32_t version)
 {
-    const struct registry_record record = {.kind = REGISTRY_RECORD_SCHEMA,
-                                           .subject = work->request->subject,
-                                           .version = version,
-                                           .id = id,
-                                           .guid = work->guid,
-                                           .content = work->content};
+    const struct registry_record record = new_version(work, id, version);
     if (id == 0 || version == 0 || !check_references(work) || !check_fit(work, &record) ||
-        !check_room(work)) {
+        !check_room(work) || !check_share(work)) {
         return false;
     }
     if (!registry_record_write(&record, &work->batch)) {
@@ -222,6 +246,19 @@ static void import(struct registry_work *work)
     } else {
         (void)write_version(work, request->id,
                             request->version > 0 ? request->version : next_version(work));
+    }
+}
+
+static void reserve_ids(struct registry_work *work)
+{
+    const struct registry_record record = {.kind = REGISTRY_RECORD_RESERVATION,
+                                           .id = work->request->id};
+    if (!work->response.is_extended) {
+        (void)registry_refuse(work, REGISTRY_NOT_PERMITTED,
+                              "A reservation " REGISTRY_NEEDS_UPGRADE);
+    } else if (record.id > work->response.highest_id) {
+        work->response.highest_id = record.id;
+        (void)registry_record_write(&record, &work->batch);
     }
 }
 
@@ -339,7 +376,7 @@ static void delete_subject(struct registry_work *work)
     {
         answer_with_version(work, version->place.version);
     }
-    if (work->response.has_own_level) {
+    if (registry_has_own_config(&work->response)) {
         write_tombstone(&work->batch, REGISTRY_RECORD_CONFIG, subject);
     }
     work->purges = is_permanent;
@@ -364,22 +401,51 @@ static bool may_begin_import(const struct registry_work *work)
     return is_empty || work->request->is_forced || mode_is(work, "IMPORT");
 }
 
+/* Gives a config the options of the request, and the former parts that the request lacks. */
+static bool complete_config(struct registry_work *work, struct registry_record *record)
+{
+    const struct registry_subject *old = registry_subject_find(work->table, record->subject);
+    const struct wire_string given[] = {work->request->normalize, work->request->policy};
+    if (old != NULL) {
+        memcpy(record->options, old->options, sizeof record->options);
+        record->setting = record->setting != NULL ? record->setting : old->settings[record->kind];
+    } else if (record->subject.length > 0 && work->request->owner.length > 0 &&
+               work->table->bytes > work->table->bytes_max / 4 * 3) {
+        return registry_refuse(
+            work, REGISTRY_TOO_LARGE,
+            "The registry is nearly full: register a schema in the subject first.");
+    }
+    for (enum registry_option i = 0; i < REGISTRY_OPTIONS; i++) {
+        if (given[i].length == 0) {
+            continue;
+        }
+        record->options[i] = registry_option_find(i, given[i]);
+        if (record->options[i] == NULL) {
+            return registry_refuse(
+                work, REGISTRY_INVALID_LEVEL,
+                "normalize is true or false, and compatibilityPolicy is STRICT or LENIENT.");
+        }
+    }
+    return true;
+}
+
 static void change_setting(struct registry_work *work, enum registry_record_kind kind)
 {
     const struct call_registry_request *request = work->request;
     bool is_mode = kind == REGISTRY_RECORD_MODE;
-    bool is_new = request->subject.length > 0 &&
-                  !(is_mode ? work->response.has_own_mode : work->response.has_own_level);
-    const struct registry_record record = {.kind = kind,
-                                           .subject = request->subject,
-                                           .is_tombstone = request->setting.length == 0,
-                                           .setting =
-                                               registry_setting_find(kind, request->setting)};
+    bool is_new =
+        request->subject.length > 0 &&
+        !(is_mode ? work->response.has_own_mode : registry_has_own_config(&work->response));
+    bool has_options = !is_mode && (request->normalize.length > 0 || request->policy.length > 0);
+    struct registry_record record = {.kind = kind,
+                                     .subject = request->subject,
+                                     .is_tombstone = request->setting.length == 0 && !has_options,
+                                     .setting = registry_setting_find(kind, request->setting)};
     if (record.is_tombstone && is_new) {
         (void)registry_refuse(work, is_mode ? REGISTRY_NO_OWN_MODE : REGISTRY_NO_OWN_LEVEL,
                               "Subject '%.*s' has no %s of its own.", TEXT(request->subject),
                               is_mode ? "mode" : "compatibility level");
-    } else if (!record.is_tombstone && record.setting == NULL) {
+    } else if (request->setting.length > 0 && record.setting == NULL) {
         (void)registry_refuse(work, is_mode ? REGISTRY_INVALID_MODE : REGISTRY_INVALID_LEVEL, "%s",
                               is_mode ? "A mode is READWRITE, READONLY or IMPORT."
                                       : "A compatibility level is NONE, or BACKWARD, FORWARD or "
@@ -387,7 +453,8 @@ static void change_setting(struct registry_work *work, enum registry_record_kind
     } else if (wire_string_equal(request->setting, "IMPORT") && !may_begin_import(work)) {
         (void)registry_refuse(work, REGISTRY_NOT_PERMITTED,
                               "The mode IMPORT needs force=true where schemas exist.");
-    } else if (!is_new || check_room(work)) {
+    } else if ((!is_new || check_room(work)) &&
+               (is_mode || record.is_tombstone || complete_config(work, &record))) {
         (void)registry_record_write(&record, &work->batch);
     }
 }
@@ -397,6 +464,14 @@ static void change_setting(struct registry_work *work, enum registry_record_kind
 static void restore_record(void *context, const struct registry_record *record)
 {
     struct registry_work *work = context;
+    if (!work->response.is_extended &&
+        (record->kind == REGISTRY_RECORD_RESERVATION || record->content.metadata.length > 0 ||
+         registry_has_options(record->options))) {
+        (void)registry_refuse(work, REGISTRY_NOT_PERMITTED,
+                              "A registry with reserved ids, metadata, normalize or "
+                              "compatibilityPolicy " REGISTRY_NEEDS_UPGRADE);
+        return;
+    }
     if (!(record->is_tombstone || check_fit(work, record)) || work->request->is_dry_run) {
         return;
     }
@@ -407,7 +482,9 @@ static void restore_record(void *context, const struct registry_record *record)
     if (removed != NULL) {
         write_removal(&work->batch, removed);
     } else {
-        (void)registry_record_write(record, &work->batch);
+        struct registry_record copy = *record;
+        copy.owner.length = work->response.is_extended ? copy.owner.length : 0;
+        (void)registry_record_write(&copy, &work->batch);
     }
 }
 
@@ -436,6 +513,12 @@ void registry_write(struct registry_work *work)
         change_setting(work, REGISTRY_RECORD_MODE);
     } else if (action == REGISTRY_RESTORE) {
         restore(work); /* may have restored the mode READONLY before */
+    } else if (action == REGISTRY_RESERVE_IDS) {
+        reserve_ids(work);
+    } else if (action == REGISTRY_REGISTER && work->request->is_dry_run) {
+        const struct registry_record record =
+            new_version(work, work->request->id, work->request->version);
+        (void)check_fit(work, &record);
     } else if (!check_writable(work)) {
         return;
     } else if (action == REGISTRY_SET_LEVEL) {

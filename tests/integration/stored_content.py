@@ -218,7 +218,7 @@ def make_archive(cluster, path, has_transactions, has_queues, has_archive):
     if has_archive:
         stored_archive.fill(cluster, "in-snapshots", needs_snapshots=True)
     if cluster.has_registry:
-        stored_schemas.fill(cluster, "in-snapshots", 1)
+        next_id = stored_schemas.fill_layer(cluster, "in-snapshots", 1)
     assert not cluster.stop_all()  # leaves snapshots of long logs
     cluster.start()
     if has_transactions:
@@ -230,7 +230,7 @@ def make_archive(cluster, path, has_transactions, has_queues, has_archive):
     if has_archive:
         stored_archive.fill(cluster, "in-logs", needs_snapshots=False)
     if cluster.has_registry:
-        stored_schemas.fill(cluster, "in-logs", 1 + stored_schemas.IDS_OF_A_LAYER)
+        stored_schemas.fill_layer(cluster, "in-logs", next_id)
         stored_schemas.check_snapshots(cluster)
     if has_archive:
         cluster.tool("backup", "create")

@@ -10,6 +10,9 @@ INVALID_RECORD = 87
 VALIDATED = {"confluent.value.schema.validation": "true", "retention.ms": "-1"}
 PROTOBUF = 'syntax = "proto3";\nmessage Order {\n  string id = 1;\n}\n'
 IDS_OF_A_LAYER = 8  # the last one is deleted for good
+RESERVED_IDS = 100  # of a layer, from format 12 on
+METADATA = {"properties": {"owner": "büro"}, "tags": {"**.name": ["PII"]}}
+OPTIONS = {"normalize": True, "compatibilityPolicy": "LENIENT"}
 
 
 def record(name, *fields, **properties):
@@ -79,6 +82,25 @@ def check(cluster, layer, first_id):
     assert produce(brokers, topic, batch([framed(first_id)]))["error_code"] == INVALID_RECORD
     assert produce(brokers, topic, batch([framed(first_id + 1)]))["error_code"] == 0
     assert [each.value for each in brokers.records(topic)][:2] == [framed(first_id), framed(first_id + 1)]
+
+
+def fill_extended(cluster, layer, first_id):
+    """Adds the records of format 12. Returns the next id."""
+    register(cluster, f"tagged.{layer}", record("Tagged", doc=layer) | {"metadata": METADATA})
+    ask(cluster, "PUT", f"/config/tagged.{layer}", OPTIONS)
+    return ask(cluster, "PUT", "/import", {"maxId": first_id + RESERVED_IDS - 1})["maxId"] + 1
+
+
+def check_extended(cluster, layer):
+    assert ask(cluster, "POST", f"/subjects/tagged.{layer}", record("Tagged", doc=layer))["metadata"] == METADATA
+    assert ask(cluster, "GET", f"/config/tagged.{layer}") == OPTIONS
+
+
+def fill_layer(cluster, layer, first_id):
+    """Leaves all that the cluster's level allows. Returns the next id."""
+    fill(cluster, layer, first_id)
+    is_extended = Registry(cluster.brokers[1]).code("GET", "/import") == 200
+    return fill_extended(cluster, layer, first_id) if is_extended else first_id + IDS_OF_A_LAYER
 
 
 def check_next_id(cluster, layers):

@@ -137,7 +137,8 @@ def test_a_refusal_names_the_version_and_the_field(api, subject):
     check = f"/compatibility/subjects/{subject}/versions"
     new = {"schema": record(n="int", price="int")}
     assert api.ok("POST", check + "?verbose=true", new) == {"is_compatible": True, "messages": []}
-    assert api.code("POST", check + "/latest", new) == 40401
+    assert api.ok("POST", check + "/latest", new) == {"is_compatible": True}
+    assert api.code("POST", check + "/1", new) == 40401
     api.register(subject, NUMBER)
     (message,) = api.ok("POST", check + "/1?verbose=true", new)["messages"]
     assert "cannot read data of version 1" in message
@@ -273,7 +274,7 @@ def test_an_import_keeps_id_version_and_text(api, subject, own):
     assert api.ok("POST", path, imported) == api.ok("POST", path, imported)
     assert imported.items() <= api.get(f"{path}/7").items()
     assert api.code("POST", path, {"schema": NUMBER, "id": wanted, "version": 8}) == 42205
-    assert api.code("POST", path, {"schema": "{", "id": wanted + 1, "version": 8}) == 42201
+    assert api.code("POST", path, {"schema": "{", "schemaType": "XML", "id": wanted + 1, "version": 8}) == 42201
     api.ok("DELETE", f"/mode/{subject}")
     assert api.register(subject, own) == api.ok("POST", f"/subjects/{subject}", {"schema": own})["id"] == wanted
     assert api.register(subject, own.replace("int", "long")) == wanted + 1
@@ -295,6 +296,69 @@ def test_an_avro_default_that_does_not_fit_can_be_imported_but_not_registered(ap
     api.ok("PUT", f"/config/{subject}", {"compatibility": "FORWARD"})
     assert api.code("POST", path, {"schema": text()}) == 409, "the default counts as none"
     assert api.register(subject, text({"name": "a", "type": "string"})) == wanted + 1
+
+
+def test_an_import_takes_a_text_that_does_not_parse(api, subject):
+    path, wanted = f"/subjects/{subject}/versions", api.get("/import")["maxId"] + 1
+    api.ok("PUT", f"/mode/{subject}", {"mode": "IMPORT"})
+    api.register(subject, "{", id=wanted, version=1)
+    api.ok("DELETE", f"/mode/{subject}")
+    assert api.get(f"/schemas/ids/{wanted}")["schema"] == "{"
+    assert api.register(subject, "{") == api.ok("POST", f"/subjects/{subject}", {"schema": "{"})["id"] == wanted
+    assert api.code("POST", path, {"schema": "{ "}) == api.code("POST", path, {"schema": "{", "version": 2}) == 42201
+    assert "Version 1 cannot be compared" in api.ask("POST", path, {"schema": NUMBER})[1]["message"]
+    api.ok("PUT", "/import", {"maxId": wanted + 5})
+    assert api.get(f"/schemas/ids/{wanted}?fetchMaxId=true")["maxId"] == wanted + 5
+
+
+def test_metadata_belongs_to_the_schema_and_a_serializer_need_not_know_it(api, subject, own):
+    metadata = {"properties": {"b": "1", "a": ""}, "tags": {"n": ["PII"]}}
+    first = api.register(subject, own, metadata=metadata | {"sensitive": []})
+    schema = api.get(f"/schemas/ids/{first}")
+    assert schema["metadata"] == metadata
+    assert api.get(f"/schemas/guids/{schema['guid']}") == schema
+    assert api.register(subject, own) == api.register(subject, own, metadata=dict(reversed(metadata.items()))) == first
+    assert api.register(subject, own, metadata={"sensitive": ["a"]}) == first + 1
+    bare = api.ok("POST", f"/subjects/{subject}2/versions", {"schema": own})
+    assert api.get(f"/schemas/guids/{bare['guid']}")["id"] == bare["id"] == first + 2
+
+
+def test_an_avro_schema_is_found_with_its_references_written_out(api, subject):
+    money = record("Money", cents="long")
+    api.register(subject + "A", money)
+    made = api.register(subject, record("Bill", total="Money"), references=[reference("Money", subject + "A")])
+    whole = record("Bill", total=json.loads(money))
+    for query in ("", "?normalize=true"):
+        assert api.ok("POST", f"/subjects/{subject}{query}", {"schema": whole})["id"] == api.register(subject, whole, query) == made
+    for path in (f"/schemas/ids/{made}", f"/subjects/{subject}/versions/1"):
+        assert "references" in api.get(path)
+        resolved = api.get(f"{path}?format=resolved")
+        assert (resolved["schema"], resolved.get("references")) == (whole, None)
+
+
+def test_a_config_normalizes_and_has_a_policy(api, subject):
+    path = f"/config/{subject}"
+    assert api.ok("PUT", path, {"normalize": True}) == api.get(path) == {"normalize": True}
+    first = api.register(subject, '{"type":"object","title":"T"}', schemaType="JSON")
+    assert api.register(subject, '{"title":"T","type":"object"}', "?normalize=false", schemaType="JSON") == first
+    wider = {"schemaType": "JSON", "schema": '{"type":"object","properties":{"a":{"type":"string"}}}'}
+    assert api.code("POST", f"/subjects/{subject}/versions", wider) == 409
+    api.ok("PUT", path, {"compatibilityPolicy": "lenient"})
+    assert api.code("POST", f"/subjects/{subject}/versions", wider) == 200
+    api.ok("PUT", path, {"compatibility": "FULL", "normalize": False})
+    assert api.ok("DELETE", path) == {"compatibilityLevel": "FULL", "normalize": False, "compatibilityPolicy": "LENIENT"}
+    assert api.code("GET", path) == 40408
+
+
+def test_only_the_newest_versions_are_parsed_for_a_look_up(api, subject):
+    first = api.get("/import")["maxId"] + 1
+    api.ok("PUT", f"/mode/{subject}", {"mode": "IMPORT"})
+    for number in range(51):
+        api.register(subject, " " + record(f"V{number}"), id=first + number, version=1 + 3 * number)
+    texts = (record("V0"), " " + record("V0"), record("V1"))
+    assert [api.code("POST", f"/subjects/{subject}", {"schema": text}) for text in texts] == [40403, 200, 200]
+    pages = [api.get(f"/schemas?subjectPrefix={subject}&offset={offset}&limit=2") for offset in (1, 50, 60)]
+    assert [[each["version"] for each in page] for page in pages] == [[4, 7], [151], []]
 
 
 def test_a_version_number_skips_no_check(api, subject):
@@ -322,11 +386,14 @@ VERSIONS = "/subjects/known/versions"
     *(("POST", VERSIONS, body, 42201) for body in (
         {}, {"schema": {"type": "int"}}, {"schema": ""}, {"schema": '"integer"'}, {"schema": NUMBER, "schemaType": "XML"},
         {"schema": NUMBER, "schemaType": 1}, {"schema": NUMBER, "id": "1"}, {"schema": NUMBER, "references": [{"name": "A"}]},
-        {"schema": NUMBER, "references": {}}, {"schema": NUMBER, "metadata": {"properties": {"owner": "ann"}}},
+        {"schema": NUMBER, "references": {}}, {"schema": NUMBER, "metadata": {"properties": {"owner": ["ann"]}}},
         {"schema": NUMBER, "ruleSet": {"domainRules": [{"type": "ENCRYPT"}]}})),
     ("POST", VERSIONS, {"schema": NUMBER, "schemaType": None, "metadata": {"tags": {}}, "ruleSet": {"domainRules": []}}, 200),
     *(("PUT", "/config/known", body, 42203) for body in (
-        {}, {"compatibility": "SIDEWAYS"}, {"compatibility": 1}, {"compatibility": "FULL", "alias": "other"})),
+        {}, {"compatibility": "SIDEWAYS"}, {"compatibility": 1}, {"normalize": "yes"}, {"compatibilityPolicy": "KIND"},
+        {"compatibility": "FULL", "alias": "other"})),
+    *(("PUT", "/import", {"maxId": number}, 400) for number in (None, 0, 2**31 - 1, 2**32 + 1)),
+    ("POST", VERSIONS, {"schema": NUMBER, "metadata": {"sensitive": ["x" * 70_000]}}, 42209),
     *(("PUT", "/mode/known", body, 42204) for body in ({}, {"mode": "WRITEONLY"})),
     *(("POST", f"/subjects/{name}/versions", {"schema": NUMBER}, 42208) for name in (":.other:a", ":.:", "a%00b", "a%0Ab", "%FF", "x" * 1025, "x" * 9000)),
     *(("GET", path, None, 42208) for path in ("/contexts/.other/subjects", "/subjects?subjectPrefix=:.other:", "/schemas/ids/1?subject=:.other:a")),

@@ -11,7 +11,7 @@ import pytest
 from certificate_authority import CertificateAuthority
 from cluster import BUILD, PATIENCE_SECONDS, Cluster, wait_for
 from registry_api import Registry, record
-from rights import ALTER, ALTER_CONFIGS, CLUSTER, DELETE, DESCRIBE, EVERY_ACL, READ, TOPIC, WRITE, acl
+from rights import ALTER, ALTER_CONFIGS, CLUSTER, DELETE, DENY, DESCRIBE, EVERY_ACL, PREFIXED, READ, TOPIC, WRITE, acl
 from secured import ADMIN, ADMIN_PASSWORD, SaslClient, secure
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -80,6 +80,7 @@ ROUTES = [
     *(("DELETE", path + "?permanent=true", None, {"cleaner", "operator"}, OPERATOR) for path in ("/subjects/S", "/subjects/S/versions/V")),
     *((method, "/config/S", None, {"tuner", "operator"}, OPERATOR) for method in ("PUT", "DELETE")),
     *((method, path, None, OPERATOR, OPERATOR) for method in ("PUT", "DELETE") for path in ("/config", "/mode", "/mode/S")),
+    *((method, path, None, OPERATOR, OPERATOR) for method, path in (("GET", "/import"), ("PUT", "/import"), ("POST", "/import/check/S"))),
 ]
 
 
@@ -169,6 +170,31 @@ def test_an_anonymous_client_follows_the_acls_of_its_name(make_cluster):
         assert api.code("GET", path) == 200
         client.ask("delete_acls", 3, filters=[{**EVERY_ACL, "resource_type_filter": CLUSTER}])
         assert api.code("GET", path) == 40301  # though the cache has it
+
+
+def test_shared_subjects_need_no_right_on_the_cluster(make_cluster):
+    cluster = secure(make_cluster(size=1, tls=False, registry=True, authorization="true")).start()
+    api = Registry(cluster.brokers[1])
+
+    def codes(subject):
+        """Returns the answers to a first and a second version."""
+        return [api.code("POST", f"/subjects/{subject}/versions", {"schema": record(n=kind)}) for kind in ("int", "long")]
+
+    with SaslClient(api.broker.kafka_port).log_in() as client:
+        grant(client, acl("ANONYMOUS", CLUSTER, DESCRIBE), acl("ANONYMOUS", TOPIC, READ))
+        assert codes("shop.Money") == [40301, 40301]
+        grant(client, acl("ANONYMOUS", TOPIC, WRITE, "my-orders"), acl("ANONYMOUS", TOPIC, WRITE, "bank.", PREFIXED, DENY))
+        assert codes("shop.Money") == codes("dir%2Fmy-money.proto") == [200, 40301]
+        assert codes("my-orders-shop.Order") == [200, 200]
+        assert codes("other-shop.Order") == codes("other-value") == codes("bank.Money") == [40301, 40301]
+        assert api.code("DELETE", "/subjects/shop.Money") == 40301
+        grant(client, acl("ANONYMOUS", TOPIC, DELETE, "shop.", PREFIXED))
+        api.ok("DELETE", "/subjects/shop.Money")
+        assert codes("shop.Money") == [40301, 40301]
+        grant(client, acl("ANONYMOUS", TOPIC, WRITE, "shop.", PREFIXED))
+        assert codes("shop.Money") == [200, 200]
+    assert not cluster.stop_all()
+    assert any(b'"owner":"ANONYMOUS"' in path.read_bytes() for path in api.broker.directory.glob("groups/*/*.log"))
 
 
 NAMED = "listeners: [{name: r, for: registry, address: '127.0.0.1:8081', %s}]"

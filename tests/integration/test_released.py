@@ -116,6 +116,21 @@ def test_stored_schemas_keep_their_ids_and_a_topic_still_demands_them(make_clust
     stored_schemas.check(cluster, "in-snapshots", 1)
     stored_schemas.check(cluster, "in-logs", 1 + stored_schemas.IDS_OF_A_LAYER)
     stored_schemas.check_next_id(cluster, layers=2)
+    upgrade(cluster)
+    next_id = stored_schemas.fill_extended(cluster, "upgraded", 1)
+    stored_schemas.check(cluster.kill_and_restart(), "in-snapshots", 1)
+    stored_schemas.check_extended(cluster, "upgraded")
+    assert stored_schemas.register(cluster, "last", stored_schemas.record("Last")) == next_id
+    assert "damaged" not in cluster.all_logs()
+
+
+def test_a_stored_registry_keeps_metadata_options_and_reserved_ids(make_cluster):
+    cluster = make_cluster(registry=True, **stored_content.CONFIG, **stored_content.USERS)
+    unpack(cluster, RELEASED / "format12-registry.tar.xz").start()
+    for number, layer in enumerate(stored_transactions.LAYERS):
+        stored_schemas.check(cluster, layer, 1 + number * stored_schemas.RESERVED_IDS)
+        stored_schemas.check_extended(cluster, layer)
+    assert stored_schemas.register(cluster, "last", stored_schemas.record("Last")) == 2 * stored_schemas.RESERVED_IDS + 1
     assert "damaged" not in cluster.all_logs()
 
 

@@ -102,6 +102,27 @@ def foreign(subjects, **pages):
 
 # ---- Subjects ----
 
+def test_configure_sets_and_resets_a_level(sh):
+    line = "flotilla schema configure tuned"
+    assert sh(f"{line} --compatibility full") == "compatibility: FULL\npolicy: STRICT\nnormalize: false\n"
+    assert sh.json(f"{line} --normalize --policy lenient") == rest(sh, "GET", "/config/tuned") == {
+        "compatibilityLevel": "FULL", "normalize": True, "compatibilityPolicy": "LENIENT"}
+    assert "normalize: false" in sh(f"{line} --no-normalize")
+    assert "A compatibility level is" in sh.refusal(f"{line} --compatibility sideways")
+    assert sh(f"{line} --reset") == sh(f"{line} --reset") == sh("flotilla schema configure --global")
+
+
+def test_list_asks_for_smaller_pages(sh):
+    rows = [{"subject": f"s{number}", "version": 1, "id": number, "schema": "{}"} for number in range(40)]
+
+    def respond(_method, _path, query, _body):
+        page = rows[int(query["offset"]):][:int(query["limit"])]
+        return (200, page) if len(page) < 20 else (422, {"error_code": 42209, "message": "Too large"})
+
+    with serving(respond) as (url, _):
+        assert [row["id"] for row in sh.json(f"flotilla schema list --registry {url}")] == list(range(40))
+
+
 def test_register_list_get_and_delete(sh):
     subject = "a/b c?%"
     first = register(sh, subject, record("Life", id="long"))
@@ -312,14 +333,14 @@ def test_import_copies_a_registry_and_can_be_repeated(target, make_cluster):
 def test_import_names_what_it_cannot_carry(target):
     register(target, "own", '"long"')
     spaced = '{ "type" : "double" }'
-    subjects = {"taken": {}, "ruled": {"ruleSet": {"domainRules": [{}]}}, "tagged": {"metadata": {"tags": {}}},
+    subjects = {"taken": {}, "ruled": {"ruleSet": {"domainRules": [{}]}}, "tagged": {"metadata": {"tags": 1}},
                 ":.test:s": {}, "needy": {"references": [{"name": "N", "subject": "lost", "version": 3}]},
                 "own": {}, "fine": {"schema": spaced, "metadata": {}, "ruleSet": None}}
     pages = {"/contexts": [".", ".test"], "/config/fine": {"compatibilityLevel": "NONE", "alias": "other"}}
     with serving(foreign(subjects, **pages)) as (url, _):
         said = target.refusal(f"flotilla schema import --from {url}")
         for obstacle in ("taken version 1 has the id 1, which the target has given to own version 1",
-                         "ruled version 1 has a ruleSet", "tagged version 1 has metadata", ":.test:: contexts",
+                         "ruled version 1 has a ruleSet", "tagged version 1: Metadata may have", ":.test:: contexts",
                          ":.test:s: subjects in contexts", "needy version 1 refers to lost version 3",
                          "own version 1 has another schema or id", "fine has the config alias"):
             assert obstacle in said
@@ -329,9 +350,52 @@ def test_import_names_what_it_cannot_carry(target):
     assert (target("flotilla schema get --id 7"), rest(target, "GET", "/config/fine")) == (
         spaced + "\n", {"compatibilityLevel": "NONE"})
 
-    with serving(foreign({"broken": {"id": 9, "schema": "{"}})) as (url, _):
-        assert "the target, broken version 1: " in target.refusal(f"flotilla schema import --from {url}")
-    assert rest(target, "GET", "/mode") == {"mode": "READWRITE"}
+
+def test_import_takes_any_text_with_its_metadata_and_config(target):
+    metadata = {"properties": {"owner": "billing"}}
+    subjects = {"broken": {"schema": "{"}, "tagged": {"metadata": metadata | {"tags": {}, "sensitive": None}}}
+    configs = {"/config": {"compatibilityLevel": "FULL", "normalize": True},
+               "/config/tagged": {"compatibilityLevel": "NONE", "normalize": False, "compatibilityPolicy": "LENIENT"}}
+    with serving(foreign(subjects, **configs)) as (url, _):
+        for count in (2, 0):
+            assert target(f"flotilla schema import --from {url}") == f"imported {count} of 2 versions; soft deletions: 0, configs: {count}\n"
+    assert (target("flotilla schema get broken"), target.json("flotilla schema get --id 2")["metadata"]) == ("{\n", metadata)
+    assert {path: rest(target, "GET", path) for path in configs} == configs
+
+
+@pytest.mark.parametrize(("options", "pages", "passes", "next_id"), [
+    ("--exclude ruled", {}, True, 8),
+    ("--exclude ruled --dry-run", {}, True, 1),
+    ("", {}, False, 8),
+    ("", {"/schemas/ids/1": {"maxId": 20}, "/subjects/ruled/versions": {}}, False, 21)])
+def test_no_id_of_the_source_is_given_again(target, options, pages, passes, next_id):
+    whole = foreign({"plain": {}, "ruled": {"id": 7, "ruleSet": {"domainRules": [{}]}}})
+    with serving(lambda method, path, *more: (200, pages[path]) if path in pages else whole(method, path, *more)) as (url, _):
+        (target if passes else target.refusal)(f"flotilla schema import --from {url} {options}")
+    assert register(target, "new", '"long"')["id"] == next_id
+
+
+def test_below_level_12_an_import_needs_the_highest_id(make_cluster):
+    target = new_shell(make_cluster(size=1, registry=True, founding_level=11))
+    with serving(foreign({"a": {}, "b": {}})) as (url, _):
+        assert "flotilla cluster upgrade" in target.refusal(f"flotilla schema import --from {url} --exclude b")
+        target(f"flotilla schema import --from {url} --exclude a")
+    assert register(target, "new", '"long"')["id"] == 3
+
+
+def test_a_dry_run_finds_what_the_import_finds(target):
+    register(target, "gone", '"long"')
+    target("flotilla schema delete gone && flotilla schema delete gone --permanent")
+    rest(target, "PUT", "/mode/locked", {"mode": "READONLY"})
+    subjects = {"reused": {}, "locked": {}, "huge": {"schema": "x" * (2**20 + 1)}, "odd": {"schemaType": "XML"}, "zero": {"id": 0},
+                "twin": {"id": 7, "schema": '"null"'}, "fine": {}}
+    with serving(foreign(subjects, **{"/config/fine": {"compatibilityLevel": "SIDEWAYS"}})) as (url, _):
+        said = target.refusal(f"flotilla schema import --from {url} --dry-run")
+        assert target.refusal(f"flotilla schema import --from {url}") == said
+    for obstacle in ("reused version 1: Id 1", "locked has a mode", "huge version 1: ", "odd version 1: ", "zero version 1: ",
+                     "twin version 1 has the id of fine", "fine has the config compatibilityLevel"):
+        assert obstacle in said
+    assert target("flotilla schema list") == ""
 
 
 def test_an_interrupted_import_restores_the_mode(sh):
@@ -351,4 +415,4 @@ def test_an_interrupted_import_restores_the_mode(sh):
         process.send_signal(signal.SIGINT)
         released.set()
         assert process.wait(PATIENCE_SECONDS) == 1 and b"not complete" in process.stderr.read()
-    assert writes == ["IMPORT", "/subjects/a/versions", "READWRITE"]
+    assert writes == ["IMPORT", "/subjects/b/versions", "READWRITE"]  # the highest id comes first

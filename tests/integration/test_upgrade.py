@@ -15,6 +15,7 @@ from load import Load, check
 from loop import BROKER_KEYS, Loop
 from messages import Client, crc32c, schema, section, write_struct
 from protocol import frame
+from registry_api import Registry, record
 from share_consumer import SteadyWorker
 from transactional import Brokers
 
@@ -70,6 +71,22 @@ def expect_refusal(cluster, through, words):
 
 def files_of(broker):
     return {path: path.read_bytes() for path in broker.directory.rglob("*") if path.is_file()}
+
+
+def test_mixed_builds_share_a_registry(make_cluster):
+    released = broker_of(release_build.BEFORE)
+    cluster = run_with(make_cluster(tls=False, registry=True), released, NEW, NEW)
+    apis = [Registry(broker) for broker in cluster.brokers.values()]
+    for number, api in enumerate(apis, 1):
+        assert api.register(f"s{number}", record(text=("string", str(number) * 600_000))) == number  # a stop then writes a snapshot
+    assert apis[1].code("PUT", "/import", {"maxId": 9}) == 42205
+    assert apis[1].code("PUT", "/config", {"normalize": True}) == 42203
+    assert apis[1].code("POST", "/subjects/m/versions", {"schema": '"int"', "metadata": {"sensitive": ["a"]}}) == 42201
+    replace(cluster.brokers[1], NEW, kills=False)
+    for number in (2, 3):
+        replace(cluster.brokers[number], released, kills=False)
+        assert [api.get("/subjects") for api in apis] == [["s1", "s2", "s3"]] * 3
+    assert_no_misreading(cluster)
 
 
 # ---- Broker by broker ----

@@ -91,6 +91,10 @@ static json_t *describe(const struct call_registry_response_entry *entry,
                   references, "schema", text_of(content->text.data, content->text.length));
     if (description == NULL) {
         schema_failure_set(failure, REGISTRY_STORE_FAILED, "Schema %d is not UTF-8.", entry->id);
+    } else if (content->metadata.length > 0) {
+        json_object_set_new(description, "metadata",
+                            json_loadb((const char *)content->metadata.data,
+                                       (size_t)content->metadata.length, JSON_ALLOW_NUL, NULL));
     }
     return description;
 }
@@ -100,8 +104,11 @@ json_t *schema_source_describe(struct schema_source *source,
                                enum schema_form form, struct schema_failure *failure)
 {
     json_t *description = describe(entry, failure);
-    if (description == NULL || form != SCHEMA_SERIALIZED ||
-        !wire_string_equal(entry->schema.type, schema_type_name(SCHEMA_PROTOBUF))) {
+    bool serializes = form == SCHEMA_SERIALIZED &&
+                      wire_string_equal(entry->schema.type, schema_type_name(SCHEMA_PROTOBUF));
+    bool resolves = form == SCHEMA_RESOLVED && entry->schema.references_count > 0 &&
+                    wire_string_equal(entry->schema.type, schema_type_name(SCHEMA_AVRO));
+    if (description == NULL || !(serializes || resolves)) {
         return description;
     }
     struct schema *schema = schema_source_parse(source, description, failure);
@@ -111,6 +118,9 @@ json_t *schema_source_describe(struct schema_source *source,
     }
     struct schema_bytes text = schema_print(schema, form);
     json_object_set_new(description, "schema", json_stringn(text.data, text.length));
+    if (resolves) {
+        json_object_del(description, "references");
+    }
     memory_free(text.data);
     schema_free(schema);
     return description;

@@ -4,7 +4,7 @@
  * parses them with their references.  Callers check the rights.
  *
  * A description is a schema in the JSON of the REST API: {id, guid, schemaType, references,
- * schema}. Only the leader says that a schema is unknown.
+ * schema, metadata}. Only the leader says that a schema is unknown.
  *
  * Locality: any thread that may block.
  */
@@ -37,7 +37,8 @@ void schema_source_free(struct schema_source *source);
 bool schema_source_ask(struct schema_source *source, const struct call_registry_request *request,
                        struct registry_answer *answer, struct schema_failure *failure);
 
-/* Returns the description of an entry.  form SCHEMA_SERIALIZED converts a Protobuf text. */
+/* Returns the description of an entry.  form SCHEMA_SERIALIZED converts a Protobuf text,
+ * and SCHEMA_RESOLVED replaces the references of an Avro text with their types. */
 json_t *schema_source_describe(struct schema_source *source,
                                const struct call_registry_response_entry *entry,
                                enum schema_form form, struct schema_failure *failure);

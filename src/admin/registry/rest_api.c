@@ -71,6 +71,9 @@ static const struct rest_route {
     {PAGE_GET, ACL_OPERATION_DESCRIBE, "/mode/S", rest_serve_mode},
     {PAGE_PUT, ACL_OPERATION_ALTER, "/mode/S", rest_serve_mode},
     {PAGE_DELETE, ACL_OPERATION_ALTER, "/mode/S", rest_serve_mode},
+    {PAGE_GET, ACL_OPERATION_ALTER, "/import", rest_serve_import},
+    {PAGE_PUT, ACL_OPERATION_ALTER, "/import", rest_serve_import},
+    {PAGE_POST, ACL_OPERATION_ALTER, "/import/check/S", rest_check_import},
     {PAGE_GET, ACL_OPERATION_DESCRIBE, "/contexts", list_contexts},
     {PAGE_GET, ACL_OPERATION_DESCRIBE, "/v1/metadata/id", rest_get_cluster},
     {PAGE_GET, ACL_OPERATION_DESCRIBE, "", get_root},
@@ -206,7 +209,8 @@ bool rest_api_serve_from_cache(const struct page_request *request, struct page *
 {
     struct rest_call call;
     const struct rest_route *route = begin(&call, request, request->target);
-    char *text = route != NULL && route->handle == rest_get_schema && rest_rights_allow_ids(request)
+    char *text = route != NULL && route->handle == rest_get_schema &&
+                         rest_rights_allow_ids(request) && !rest_flag(&call, "fetchMaxId")
                      ? schema_source_peek(call.source, call.path.key)
                      : NULL;
     if (text != NULL) {

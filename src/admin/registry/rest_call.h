@@ -35,6 +35,8 @@ bool rest_has_time(struct rest_call *call);
 /* Asks the registry's leader.  The caller frees the answer in every case. */
 bool rest_ask(struct rest_call *call, const struct call_registry_request *request,
               struct registry_answer *answer);
+/* Fails with the code below feature level 12, where the leader would not see the newer fields. */
+bool rest_check_extended(struct rest_call *call, enum registry_code code, const char *feature);
 
 enum rest_step { REST_GO_ON, REST_DONE, REST_FAILED };
 typedef enum rest_step rest_visitor(struct rest_call *call,
@@ -67,9 +69,11 @@ json_t *rest_get_cluster(struct rest_call *call);
 json_t *rest_register(struct rest_call *call);
 json_t *rest_look_up(struct rest_call *call);
 json_t *rest_check(struct rest_call *call);
+json_t *rest_check_import(struct rest_call *call);
 /* rest_changes.c */
 json_t *rest_delete(struct rest_call *call);
 json_t *rest_serve_config(struct rest_call *call);
 json_t *rest_serve_mode(struct rest_call *call);
+json_t *rest_serve_import(struct rest_call *call);
 
 #endif

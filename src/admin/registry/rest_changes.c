@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * rest_changes.c -- the routes that delete subjects and versions, and those of configs and modes.
+ * rest_changes.c -- the routes that delete subjects and versions, and those of configs, modes
+ * and reserved ids.
  */
 #include "admin/registry/rest_call.h"
+
+#include "admin/registry/rest_rights.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -35,52 +38,103 @@ struct setting {
     enum registry_code invalid;
 };
 
-/* Returns the value that a PUT asks for.  Refuses a setting that this registry would ignore. */
-static const char *read_setting(struct rest_call *call, const struct setting *setting)
+/* The values that a PUT asks for; empty: as before. */
+struct wish {
+    char setting[SETTING_BYTES_MAX + 1];
+    char policy[SETTING_BYTES_MAX + 1];
+    const char *normalize;
+};
+
+/* Copies a string in upper case.  Returns false for another value, or a long one. */
+static bool read_word(char word[SETTING_BYTES_MAX + 1], const json_t *member)
 {
-    const char *value = NULL;
+    bool is_word = json_is_string(member) && json_string_length(member) <= SETTING_BYTES_MAX;
+    for (size_t i = 0; is_word && i <= json_string_length(member); i++) {
+        word[i] = (char)toupper((unsigned char)json_string_value(member)[i]);
+    }
+    return is_word;
+}
+
+/* Refuses a setting that this registry would ignore. */
+static bool read_wish(struct rest_call *call, const struct setting *setting, struct wish *wish)
+{
+    bool is_config = setting->action == REGISTRY_SET_LEVEL;
+    bool is_valid = true;
     const char *name;
     json_t *member;
     json_object_foreach(call->body, name, member)
     {
-        if (rest_body_is_blank(member)) {
+        if (is_config && strcmp(name, "normalize") == 0 && json_is_boolean(member)) {
+            wish->normalize = json_is_true(member) ? "true" : "false";
+        } else if (rest_body_is_blank(member)) {
             continue;
+        } else if (is_config && strcmp(name, "compatibilityPolicy") == 0) {
+            is_valid = is_valid && read_word(wish->policy, member);
+        } else if (strcmp(name, setting->name) == 0 || strcmp(name, setting->put_name) == 0) {
+            is_valid = is_valid && read_word(wish->setting, member);
+        } else {
+            return schema_failure_set(
+                &call->failure, (int)setting->invalid,
+                "This registry cannot set %.64s so: set only %s.", name,
+                is_config ? "compatibility, compatibilityPolicy, and normalize as true or false"
+                          : "mode");
         }
-        if (strcmp(name, setting->name) != 0 && strcmp(name, setting->put_name) != 0) {
-            schema_failure_set(&call->failure, (int)setting->invalid,
-                               "This registry has no setting %.64s: set only %s.", name,
-                               setting->put_name);
-            return NULL;
-        }
-        value = json_string_value(member);
     }
-    if (value == NULL || strlen(value) > SETTING_BYTES_MAX) {
-        schema_failure_set(&call->failure, (int)setting->invalid,
-                           "The body needs %s, such as {\"%s\": \"%s\"}.", setting->put_name,
-                           setting->put_name,
-                           setting->action == REGISTRY_SET_LEVEL ? "BACKWARD" : "READWRITE");
-        return NULL;
+    return (is_valid &&
+            (*wish->setting != '\0' || *wish->policy != '\0' || *wish->normalize != '\0')) ||
+           schema_failure_set(&call->failure, (int)setting->invalid,
+                              "The body needs %s, such as {\"%s\": \"%s\"}.", setting->put_name,
+                              setting->put_name, is_config ? "BACKWARD" : "READWRITE");
+}
+
+/* Clients send normalize=false beside a level without meaning it.  It counts where it changes
+ * something. */
+static bool drop_idle_normalize(struct rest_call *call, struct wish *wish)
+{
+    if (*wish->setting == '\0' || strcmp(wish->normalize, "false") != 0) {
+        return true;
     }
-    return value;
+    const struct call_registry_request request = rest_request(call, REGISTRY_GET_SETTINGS);
+    struct registry_answer answer;
+    bool is_read = rest_ask(call, &request, &answer);
+    if (is_read && !wire_string_equal(answer.response.normalize, "true")) {
+        wish->normalize = "";
+    }
+    registry_answer_free(&answer);
+    return is_read;
+}
+
+/* Leaves out the empty values. */
+static json_t *describe_setting(const char *name, struct wire_string value,
+                                struct wire_string normalize, struct wire_string policy)
+{
+    return json_pack("{so* so* so*}", name, value.length > 0 ? page_text(value) : NULL, "normalize",
+                     normalize.length > 0 ? json_boolean(wire_string_equal(normalize, "true"))
+                                          : NULL,
+                     "compatibilityPolicy", policy.length > 0 ? page_text(policy) : NULL);
 }
 
 static json_t *put_setting(struct rest_call *call, const struct setting *setting)
 {
-    const char *value = read_setting(call, setting);
-    if (value == NULL) {
+    struct wish wish = {.normalize = ""};
+    if (!read_wish(call, setting, &wish) || !drop_idle_normalize(call, &wish) ||
+        ((*wish.normalize != '\0' || *wish.policy != '\0') &&
+         !rest_check_extended(call, setting->invalid,
+                              "A config with normalize or compatibilityPolicy"))) {
         return NULL;
     }
-    char word[SETTING_BYTES_MAX + 1] = "";
-    for (size_t i = 0; value[i] != '\0'; i++) {
-        word[i] = (char)toupper((unsigned char)value[i]);
-    }
     struct call_registry_request request = rest_request(call, setting->action);
-    request.setting = wire_string_from(word);
+    request.setting = wire_string_from(wish.setting);
+    request.normalize = wire_string_from(wish.normalize);
+    request.policy = wire_string_from(wish.policy);
+    request.owner = rest_rights_owner(call->request);
     request.is_forced = rest_flag(call, "force");
     struct registry_answer answer;
     bool is_set = rest_ask(call, &request, &answer);
     registry_answer_free(&answer);
-    return is_set ? json_pack("{ss}", setting->put_name, word) : NULL;
+    return is_set ? describe_setting(setting->put_name, request.setting, request.normalize,
+                                     request.policy)
+                  : NULL;
 }
 
 static json_t *serve_setting(struct rest_call *call, const struct setting *setting)
@@ -96,10 +150,15 @@ static json_t *serve_setting(struct rest_call *call, const struct setting *setti
     const struct call_registry_response *response = &answer.response;
     json_t *result = NULL;
     if (rest_ask(call, &request, &answer)) {
-        if ((is_level ? response->has_own_level : response->has_own_mode) ||
-            *call->path.subject == '\0' || rest_flag(call, "defaultToGlobal")) {
-            result = json_pack("{so}", setting->name,
-                               page_text(is_level ? response->level : response->mode));
+        const struct wire_string none = {0};
+        bool inherits = *call->path.subject == '\0' || rest_flag(call, "defaultToGlobal");
+        if (is_level && (inherits || registry_has_own_config(response))) {
+            result = describe_setting(
+                setting->name, inherits || response->has_own_level ? response->level : none,
+                inherits || response->has_own_normalize ? response->normalize : none,
+                inherits || response->has_own_policy ? response->policy : none);
+        } else if (!is_level && (inherits || response->has_own_mode)) {
+            result = describe_setting(setting->name, response->mode, none, none);
         } else {
             schema_failure_set(&call->failure, (int)setting->missing,
                                "Subject '%s' has no %s of its own.", call->path.subject,
@@ -122,4 +181,27 @@ json_t *rest_serve_mode(struct rest_call *call)
     static const struct setting mode = {"mode", "mode", REGISTRY_SET_MODE, REGISTRY_NO_OWN_MODE,
                                         REGISTRY_INVALID_MODE};
     return serve_setting(call, &mode);
+}
+
+json_t *rest_serve_import(struct rest_call *call)
+{
+    bool reserves = call->request->method == PAGE_PUT;
+    json_int_t id = json_integer_value(json_object_get(call->body, "maxId"));
+    if (reserves && (id <= 0 || id >= INT32_MAX)) {
+        schema_failure_set(&call->failure, MHD_HTTP_BAD_REQUEST,
+                           "The body needs maxId from 1 to %d.", INT32_MAX - 1);
+        return NULL;
+    }
+    if (!rest_check_extended(call, REGISTRY_NOT_PERMITTED, "A reservation")) {
+        return NULL;
+    }
+    const struct call_registry_request request = {
+        .action = reserves ? REGISTRY_RESERVE_IDS : REGISTRY_GET_SETTINGS, .id = (int32_t)id};
+    struct registry_answer answer;
+    json_t *state = rest_ask(call, &request, &answer)
+                        ? json_pack("{si sI}", "maxId", answer.response.highest_id, "freeBytes",
+                                    (json_int_t)answer.response.free_bytes)
+                        : NULL;
+    registry_answer_free(&answer);
+    return state;
 }

@@ -178,10 +178,58 @@ static bool check_reference(json_t *reference, struct schema_failure *failure)
     return subject != NULL && json_object_set_new(reference, "subject", json_string(subject)) == 0;
 }
 
+static bool are_strings(const json_t *array)
+{
+    size_t count = 0;
+    while (json_is_string(json_array_get(array, count))) {
+        count++;
+    }
+    return json_is_array(array) && count == json_array_size(array);
+}
+
+static bool is_part_of_metadata(const char *name, json_t *part)
+{
+    bool is_tags = strcmp(name, "tags") == 0;
+    if (!is_tags && strcmp(name, "properties") != 0) {
+        return strcmp(name, "sensitive") == 0 && are_strings(part);
+    }
+    for (void *at = json_object_iter(part); at != NULL; at = json_object_iter_next(part, at)) {
+        const json_t *value = json_object_iter_value(at);
+        if (is_tags ? !are_strings(value) : !json_is_string(value)) {
+            return false;
+        }
+    }
+    return json_is_object(part);
+}
+
+/* Removes the empty parts.  Clients could not read a schema with metadata of another form. */
+static bool check_metadata(json_t *metadata, struct schema_failure *failure)
+{
+    bool is_valid = json_is_object(metadata) || rest_body_is_blank(metadata);
+    for (void *at = json_object_iter(metadata); at != NULL && is_valid;) {
+        const char *name = json_object_iter_key(at);
+        json_t *part = json_object_iter_value(at);
+        at = json_object_iter_next(metadata, at);
+        if (json_object_size(part) == 0 && rest_body_is_blank(part)) {
+            json_object_del(metadata, name);
+        } else {
+            is_valid = is_part_of_metadata(name, part);
+        }
+    }
+    if (!is_valid) {
+        return schema_failure_set(
+            failure, REGISTRY_INVALID_SCHEMA,
+            "Metadata may have tags as an object of string arrays, properties as an object of "
+            "strings, and sensitive as a string array.");
+    }
+    return json_dumpb(metadata, NULL, 0, JSON_COMPACT) <= REGISTRY_METADATA_BYTES_MAX ||
+           schema_failure_set(failure, REGISTRY_TOO_LARGE, "Metadata has at most %d bytes.",
+                              REGISTRY_METADATA_BYTES_MAX);
+}
+
 bool rest_body_check_schema(json_t *body, struct schema_failure *failure)
 {
-    static const char *const unsupported[] = {"ruleSet", "metadata", "schemaTagsToAdd",
-                                              "schemaTagsToRemove"};
+    static const char *const unsupported[] = {"ruleSet", "schemaTagsToAdd", "schemaTagsToRemove"};
     for (size_t i = 0; i < sizeof unsupported / sizeof unsupported[0]; i++) {
         if (!rest_body_is_blank(json_object_get(body, unsupported[i]))) {
             return schema_failure_set(failure, REGISTRY_INVALID_SCHEMA,
@@ -211,5 +259,5 @@ bool rest_body_check_schema(json_t *body, struct schema_failure *failure)
             return false;
         }
     }
-    return true;
+    return check_metadata(json_object_get(body, "metadata"), failure);
 }

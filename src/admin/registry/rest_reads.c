@@ -10,6 +10,7 @@
 #include "broker/controller/advertised_controller.h"
 #include "broker/state/broker_process.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #define ALL_CONTEXTS ":*:"
@@ -29,6 +30,8 @@ struct listing {
     long long offset;
     long long limit; /* negative: none */
     size_t bytes;
+    char skipped_subject[REGISTRY_NAME_BYTES_MAX + 1]; /* of the last entry before the offset */
+    int32_t skipped_version;
 };
 
 static enum rest_step add_item(struct rest_call *call,
@@ -46,6 +49,12 @@ static enum rest_step add_item(struct rest_call *call,
         json_array_append(listing->items, item);
         listing->bytes += ITEM_BYTES + wire_string_bytes(entry->subject) +
                           json_string_length(json_object_get(item, "schema"));
+        listing->bytes += (size_t)entry->schema.metadata.length;
+        for (int32_t i = 0; i < entry->schema.references_count; i++) {
+            const struct call_registry_response_reference *reference = &entry->schema.references[i];
+            listing->bytes += ITEM_BYTES + wire_string_bytes(reference->name) +
+                              wire_string_bytes(reference->subject);
+        }
     }
     json_decref(listing->last);
     listing->last = item;
@@ -55,6 +64,32 @@ static enum rest_step add_item(struct rest_call *call,
         return REST_FAILED;
     }
     return item != NULL ? REST_GO_ON : REST_FAILED;
+}
+
+static enum rest_step skip_entry(struct rest_call *call,
+                                 const struct call_registry_response_entry *entry, void *context)
+{
+    (void)call;
+    struct listing *listing = context;
+    snprintf(listing->skipped_subject, sizeof listing->skipped_subject, "%.*s",
+             entry->subject.length, entry->subject.data);
+    listing->skipped_version = entry->version;
+    return --listing->offset > 0 ? REST_GO_ON : REST_DONE;
+}
+
+/* Lets a listing of texts begin at its offset, so that the leader sends no text before it. */
+static bool skip_texts(struct rest_call *call, struct call_registry_request *request,
+                       struct listing *listing)
+{
+    if (!request->with_texts || listing->offset <= 0) {
+        return true;
+    }
+    struct call_registry_request names = *request;
+    names.with_texts = false;
+    bool is_skipped = rest_walk(call, names, skip_entry, listing);
+    request->after_subject = wire_string_from(listing->skipped_subject);
+    request->after_number = listing->skipped_version;
+    return is_skipped;
 }
 
 static json_t *list(struct rest_call *call, struct call_registry_request request, item_maker *make)
@@ -67,7 +102,8 @@ static json_t *list(struct rest_call *call, struct call_registry_request request
         .offset = offset != NULL ? strtoll(offset, NULL, 10) : 0,
         .limit = limit != NULL && *limit != '\0' ? strtoll(limit, NULL, 10) : -1,
     };
-    bool is_whole = rest_walk(call, request, add_item, &listing);
+    bool is_whole =
+        skip_texts(call, &request, &listing) && rest_walk(call, request, add_item, &listing);
     json_decref(listing.last);
     if (!is_whole) {
         json_decref(listing.items);
@@ -179,6 +215,17 @@ json_t *rest_get_schema(struct rest_call *call)
                      : NULL;
     json_t *description = text != NULL ? json_loads(text, JSON_ALLOW_NUL, NULL) : NULL;
     free(text);
+    if (description != NULL && rest_flag(call, "fetchMaxId")) {
+        const struct call_registry_request request = {.action = REGISTRY_GET_SETTINGS};
+        struct registry_answer answer;
+        if (!rest_ask(call, &request, &answer)) {
+            json_decref(description);
+            description = NULL;
+        } else if (answer.response.is_extended) {
+            json_object_set_new(description, "maxId", json_integer(answer.response.highest_id));
+        }
+        registry_answer_free(&answer);
+    }
     return description;
 }
 

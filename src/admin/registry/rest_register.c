@@ -21,21 +21,26 @@
 
 /* The schema of a request. */
 struct candidate {
-    struct schema *schema;
-    enum schema_form form;
+    struct schema *schema; /* NULL: not parsed, and content is as it was sent */
+    enum schema_form form; /* in which stored schemas are compared with it */
+    char *metadata;
     struct schema_bytes printed;
     struct call_registry_request_content content;
     struct call_registry_request_reference references[REGISTRY_REFERENCES_MAX];
+    struct call_registry_request_content sent;
+    struct call_registry_request_reference sent_references[REGISTRY_REFERENCES_MAX];
     /* The subject, before any version was read: */
     int64_t stamp;
     char level[32];
     bool is_importing;
     bool is_writable;
+    bool is_lenient;
 };
 
 static void candidate_free(struct candidate *candidate)
 {
     schema_free(candidate->schema);
+    free(candidate->metadata);
     memory_free(candidate->printed.data);
 }
 
@@ -68,6 +73,10 @@ static bool read_settings(struct rest_call *call, struct candidate *candidate)
                  answer.response.level.data);
         candidate->is_importing = wire_string_equal(answer.response.mode, "IMPORT");
         candidate->is_writable = wire_string_equal(answer.response.mode, "READWRITE");
+        candidate->is_lenient = wire_string_equal(answer.response.policy, "LENIENT");
+        bool normalizes =
+            rest_flag(call, "normalize") || wire_string_equal(answer.response.normalize, "true");
+        candidate->form = normalizes ? SCHEMA_NORMALIZED : SCHEMA_PLAIN;
     }
     registry_answer_free(&answer);
     return is_read;
@@ -77,8 +86,6 @@ static bool read_settings(struct rest_call *call, struct candidate *candidate)
 static bool pin_reference(struct rest_call *call, json_t *written, enum registry_filter filter,
                           struct call_registry_request_reference *reference)
 {
-    reference->name = member_string(written, "name");
-    reference->subject = member_string(written, "subject");
     if (!rest_rights_check(call, ACL_OPERATION_DESCRIBE, reference->subject.data)) {
         return false;
     }
@@ -108,39 +115,76 @@ static int compare_references(const void *left, const void *right)
                                ((const struct call_registry_request_reference *)right)->name);
 }
 
-/* filter: of the versions that references may name.  The caller frees the candidate in every case.
- */
+static struct wire_bytes bytes_of(const char *text)
+{
+    return (struct wire_bytes){(const uint8_t *)text, text != NULL ? (int32_t)strlen(text) : 0};
+}
+
+/* The caller frees the candidate in every case. */
+static bool read_sent(struct rest_call *call, struct candidate *candidate)
+{
+    *candidate = (struct candidate){0};
+    if (!rest_body_check_schema(call->body, &call->failure)) {
+        return false;
+    }
+    const json_t *references = json_object_get(call->body, "references");
+    for (size_t i = 0; i < json_array_size(references); i++) {
+        const json_t *written = json_array_get(references, i);
+        candidate->sent_references[i] =
+            (struct call_registry_request_reference){.name = member_string(written, "name"),
+                                                     .subject = member_string(written, "subject"),
+                                                     .version = member_number(written, "version")};
+    }
+    const json_t *metadata = json_object_get(call->body, "metadata");
+    if (json_object_size(metadata) > 0) {
+        candidate->metadata = json_dumps(metadata, JSON_COMPACT | JSON_SORT_KEYS);
+    }
+    candidate->content = candidate->sent = (struct call_registry_request_content){
+        .type = member_string(call->body, "schemaType"),
+        .text = bytes_of(member_string(call->body, "schema").data),
+        .references = candidate->sent_references,
+        .references_count = (int32_t)json_array_size(references),
+        .metadata = bytes_of(candidate->metadata),
+    };
+    return candidate->metadata == NULL ||
+           rest_check_extended(call, REGISTRY_INVALID_SCHEMA, "A schema with metadata");
+}
+
+/* Does the same, and reads the subject.  filter: of the versions that references may name. */
 static bool read_candidate(struct rest_call *call, struct candidate *candidate,
                            enum registry_filter filter)
 {
-    *candidate =
-        (struct candidate){.form = rest_flag(call, "normalize") ? SCHEMA_NORMALIZED : SCHEMA_PLAIN};
-    if (!rest_body_check_schema(call->body, &call->failure) || !read_settings(call, candidate)) {
+    if (!read_sent(call, candidate) || !read_settings(call, candidate)) {
         return false;
     }
     json_t *references = json_object_get(call->body, "references");
-    size_t count = json_array_size(references);
     filter = candidate->is_importing ? REGISTRY_LIVE_OR_DELETED : filter;
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < json_array_size(references); i++) {
         if (!pin_reference(call, json_array_get(references, i), filter,
-                           &candidate->references[i])) {
+                           &candidate->sent_references[i])) {
             return false;
         }
     }
+    return true;
+}
+
+static bool parse_candidate(struct rest_call *call, struct candidate *candidate)
+{
     candidate->schema = schema_source_parse(call->source, call->body, &call->failure);
     if (candidate->schema == NULL) {
         return false;
     }
     if (candidate->form == SCHEMA_NORMALIZED) {
-        qsort(candidate->references, count, sizeof candidate->references[0], compare_references);
+        candidate->content.references =
+            memcpy(candidate->references, candidate->sent_references, sizeof candidate->references);
+        qsort(candidate->references, (size_t)candidate->content.references_count,
+              sizeof candidate->references[0], compare_references);
     }
-    candidate->printed = schema_print(candidate->schema, candidate->form);
-    candidate->content = (struct call_registry_request_content){
-        .type = member_string(call->body, "schemaType"),
-        .text = {(const uint8_t *)candidate->printed.data, (int32_t)candidate->printed.length},
-        .references = candidate->references,
-        .references_count = (int32_t)count,
-    };
+    candidate->printed =
+        schema_print(candidate->schema,
+                     rest_flag(call, "normalize") ? SCHEMA_NORMALIZED_BY_CLIENT : candidate->form);
+    candidate->content.text = (struct wire_bytes){(const uint8_t *)candidate->printed.data,
+                                                  (int32_t)candidate->printed.length};
     return candidate->printed.length <= REGISTRY_TEXT_BYTES_MAX ||
            schema_failure_set(&call->failure, REGISTRY_TOO_LARGE,
                               "The schema exceeds 1 MiB when it is printed.");
@@ -181,19 +225,47 @@ static bool has_same_references(const struct call_registry_response_content *sto
     return same == stored->references_count && same == wanted->references_count;
 }
 
+static bool has_wanted_metadata(const struct call_registry_response_content *stored,
+                                const struct candidate *candidate)
+{
+    const struct wire_string text = {(const char *)stored->metadata.data, stored->metadata.length};
+    return candidate->metadata == NULL || wire_string_equal(text, candidate->metadata);
+}
+
+/* Takes over an Avro schema.  Returns it with the types of its references, or NULL when too large.
+ */
+static struct schema *resolve(struct schema *schema)
+{
+    struct schema_bytes text = schema_print(schema, SCHEMA_RESOLVED);
+    struct schema_error error;
+    schema_free(schema);
+    schema = schema_parse(SCHEMA_AVRO, (struct schema_text){NULL, text.data, text.length}, NULL, 0,
+                          &error);
+    memory_free(text.data);
+    return schema;
+}
+
 static enum rest_step match_respelled(struct rest_call *call,
                                       const struct call_registry_response_entry *entry,
                                       void *context)
 {
     struct search *search = context;
     const struct candidate *candidate = search->candidate;
+    /* The class of a Java record has its schema with all types written out. */
+    bool resolves = schema_type_of(candidate->schema) == SCHEMA_AVRO &&
+                    candidate->content.references_count == 0 && entry->schema.references_count > 0;
     if (!wire_string_same(entry->schema.type, candidate->content.type) ||
-        !has_same_references(&entry->schema, &candidate->content)) {
+        !has_wanted_metadata(&entry->schema, candidate) ||
+        !(resolves || has_same_references(&entry->schema, &candidate->content))) {
         return REST_GO_ON;
     }
     struct schema *stored = parse_entry(call, entry);
     if (stored == NULL) { /* a text that does not parse equals no other */
         return call->failure.code < REGISTRY_STORE_FAILED ? REST_GO_ON : REST_FAILED;
+    }
+    stored = resolves ? resolve(stored) : stored;
+    if (stored == NULL) {
+        return REST_GO_ON;
     }
     struct schema_bytes printed = schema_print(stored, candidate->form);
     bool is_same = printed.length == candidate->printed.length &&
@@ -207,44 +279,68 @@ static enum rest_step match_respelled(struct rest_call *call,
     return is_same && search->found == NULL ? REST_FAILED : REST_GO_ON;
 }
 
+static json_t *find_exactly(struct rest_call *call, struct call_registry_request_content content,
+                            enum registry_filter filter)
+{
+    struct call_registry_request request = rest_request(call, REGISTRY_LOOK_UP);
+    request.schema = content;
+    request.filter = (int8_t)filter;
+    struct registry_answer answer;
+    json_t *found = rest_ask(call, &request, &answer)
+                        ? rest_describe_version(call, answer.response.entries)
+                        : NULL;
+    registry_answer_free(&answer);
+    return found;
+}
+
+/* Follows a failure, and finds an imported text that need not parse.  Otherwise the failure stays.
+ */
+static json_t *find_as_sent(struct rest_call *call, const struct candidate *candidate,
+                            enum registry_filter filter)
+{
+    const struct schema_failure former = call->failure;
+    json_t *found =
+        former.code < REGISTRY_STORE_FAILED ? find_exactly(call, candidate->sent, filter) : NULL;
+    if (call->failure.code < REGISTRY_STORE_FAILED) {
+        call->failure = former;
+    }
+    return found;
+}
+
 /* Returns the highest version of the subject with the candidate's schema. */
 static json_t *find(struct rest_call *call, const struct candidate *candidate,
                     enum registry_filter filter)
 {
-    struct call_registry_request request = rest_request(call, REGISTRY_LOOK_UP);
-    request.schema = candidate->content;
-    request.filter = (int8_t)filter;
-    struct registry_answer answer;
-    struct search search = {candidate, rest_ask(call, &request, &answer)
-                                           ? rest_describe_version(call, answer.response.entries)
-                                           : NULL};
-    registry_answer_free(&answer);
+    struct search search = {candidate, find_exactly(call, candidate->content, filter)};
     if (search.found != NULL || call->failure.code != REGISTRY_UNKNOWN_SCHEMA) {
         return search.found;
     }
-    request = (struct call_registry_request){.action = REGISTRY_GET_VERSION,
-                                             .subject = request.subject,
-                                             .version = REGISTRY_LATEST,
-                                             .filter = request.filter};
-    bool is_searched = rest_ask(call, &request, &answer);
-    int32_t latest = is_searched ? answer.response.entries->version : 0;
-    registry_answer_free(&answer);
-    request.action = REGISTRY_LIST_VERSIONS;
-    request.with_texts = true;
-    request.after_number = latest > RESPELLED_VERSIONS_MAX ? latest - RESPELLED_VERSIONS_MAX : 0;
-    if (is_searched && rest_walk(call, request, match_respelled, &search) && search.found == NULL) {
-        schema_failure_set(&call->failure, REGISTRY_UNKNOWN_SCHEMA,
-                           "Schema not found in subject '%s'.", call->path.subject);
+    const struct call_registry_request request = {.action = REGISTRY_LIST_VERSIONS,
+                                                  .subject = wire_string_from(call->path.subject),
+                                                  .filter = (int8_t)filter,
+                                                  .with_texts = true,
+                                                  .newest_count = RESPELLED_VERSIONS_MAX};
+    if (!rest_walk(call, request, match_respelled, &search) || search.found != NULL) {
+        return search.found;
     }
-    return search.found;
+    schema_failure_set(&call->failure, REGISTRY_UNKNOWN_SCHEMA, "Schema not found in subject '%s'.",
+                       call->path.subject);
+    /* An older version may have the text as it was sent.  A client that normalizes counts the
+     * messages of the same Protobuf text in another way. */
+    bool counts_otherwise =
+        schema_type_of(candidate->schema) == SCHEMA_PROTOBUF && rest_flag(call, "normalize");
+    return counts_otherwise ? NULL : find_as_sent(call, candidate, filter);
 }
 
 json_t *rest_look_up(struct rest_call *call)
 {
     struct candidate candidate;
-    json_t *version = read_candidate(call, &candidate, REGISTRY_LIVE_OR_DELETED)
-                          ? find(call, &candidate, rest_filter(call))
-                          : NULL;
+    json_t *version = NULL;
+    if (read_candidate(call, &candidate, REGISTRY_LIVE_OR_DELETED)) {
+        version = parse_candidate(call, &candidate)
+                      ? find(call, &candidate, rest_filter(call))
+                      : find_as_sent(call, &candidate, rest_filter(call));
+    }
     candidate_free(&candidate);
     return version;
 }
@@ -261,7 +357,10 @@ static void compare_one_way(const struct comparison *comparison, const struct sc
 {
     const struct schema *schema = comparison->candidate->schema;
     struct schema_reasons reasons;
-    if (schema_reads(is_backward ? schema : stored, is_backward ? stored : schema, &reasons)) {
+    const struct schema *reader = is_backward ? schema : stored;
+    const struct schema *writer = is_backward ? stored : schema;
+    if (comparison->candidate->is_lenient ? schema_reads_leniently(reader, writer, &reasons)
+                                          : schema_reads(reader, writer, &reasons)) {
         return;
     }
     for (size_t i = 0; i < reasons.count; i++) {
@@ -283,6 +382,13 @@ static enum rest_step compare(struct rest_call *call,
         return REST_DONE;
     }
     struct schema *stored = parse_entry(call, entry);
+    if (stored == NULL && call->failure.code < REGISTRY_STORE_FAILED) {
+        const struct schema_failure cause = call->failure;
+        schema_failure_set(
+            &call->failure, cause.code,
+            "Version %d cannot be compared, so only the level NONE takes a new version. %s",
+            entry->version, cause.message);
+    }
     if (stored == NULL) {
         return REST_FAILED;
     }
@@ -315,7 +421,7 @@ static json_t *judge(struct rest_call *call, const struct candidate *candidate)
         .with_texts = true,
     };
     if (rest_walk(call, request, compare, &comparison) ||
-        (call->path.version == 0 && call->failure.code == REGISTRY_UNKNOWN_SUBJECT)) {
+        (request.version == REGISTRY_LATEST && call->failure.code == REGISTRY_UNKNOWN_SUBJECT)) {
         return comparison.messages;
     }
     json_decref(comparison.messages);
@@ -326,7 +432,9 @@ json_t *rest_check(struct rest_call *call)
 {
     struct candidate candidate;
     json_t *messages =
-        read_candidate(call, &candidate, REGISTRY_LIVE) ? judge(call, &candidate) : NULL;
+        read_candidate(call, &candidate, REGISTRY_LIVE) && parse_candidate(call, &candidate)
+            ? judge(call, &candidate)
+            : NULL;
     candidate_free(&candidate);
     json_t *verdict = messages == NULL
                           ? NULL
@@ -364,36 +472,97 @@ static bool satisfies(const json_t *version, const struct call_registry_request 
            (request->version <= 0 || request->version == member_number(version, "version"));
 }
 
-static json_t *register_candidate(struct rest_call *call, const struct candidate *candidate)
+/* Any producer may add a shared subject, as serializers do for the files that a schema imports. */
+static bool may_add_subject(struct rest_call *call)
 {
-    struct call_registry_request request = rest_request(call, REGISTRY_REGISTER);
-    request.id = member_number(call->body, "id");
-    request.version = member_number(call->body, "version");
-    request.schema = candidate->content;
-    request.stamp = candidate->stamp;
-    if (candidate->is_importing && request.id > 0) {
-        struct wire_string text = member_string(call->body, "schema"); /* its bytes make the GUID */
-        request.schema.text = (struct wire_bytes){(const uint8_t *)text.data, text.length};
-    } else {
-        /* Serializers register at every start, also with the right to read alone. */
-        json_t *found = find(call, candidate, REGISTRY_LIVE);
-        if (found != NULL ? satisfies(found, &request) : !is_unknown(call)) {
-            return found;
-        }
-        json_decref(found);
+    if (!rest_rights_allow_first_version(call)) {
+        return false;
     }
+    const struct call_registry_request request = {.action = REGISTRY_GET_VERSION,
+                                                  .subject = wire_string_from(call->path.subject),
+                                                  .version = REGISTRY_LATEST,
+                                                  .filter = REGISTRY_LIVE_OR_DELETED};
+    struct registry_answer answer;
+    /* The leader decides about a live version that has come meanwhile. */
+    bool is_new = rest_ask(call, &request, &answer)
+                      ? !answer.response.entries->is_deleted
+                      : call->failure.code == REGISTRY_UNKNOWN_SUBJECT;
+    registry_answer_free(&answer);
+    return is_new;
+}
+
+/* is_new: the subject had no live version. */
+static json_t *add_version(struct rest_call *call, const struct candidate *candidate,
+                           struct call_registry_request request, bool is_new)
+{
+    bool is_first = is_new && candidate->is_writable && request.id <= 0 && request.version <= 1 &&
+                    may_add_subject(call);
     /* The leader takes an id only in mode IMPORT, which may have begun meanwhile. */
     enum acl_operation operation = request.id > 0 ? ACL_OPERATION_ALTER : ACL_OPERATION_WRITE;
-    if (!rest_rights_check(call, operation, call->path.subject) ||
+    if (!(is_first || rest_rights_check(call, operation, call->path.subject)) ||
         (candidate->is_writable && request.id <= 0 && !is_compatible(call, candidate))) {
         return NULL;
     }
+    request.schema = candidate->content;
+    request.stamp = candidate->stamp;
+    request.version = is_first ? 1 : request.version;
+    request.owner = request.id > 0 ? wire_string_from("") : rest_rights_owner(call->request);
     struct registry_answer answer;
     json_t *version = rest_ask(call, &request, &answer)
                           ? rest_describe_version(call, answer.response.entries)
                           : NULL;
+    if (is_first && answer.response.code == REGISTRY_NOT_PERMITTED &&
+        answer.response.stamp != candidate->stamp) {
+        call->failure.code = REGISTRY_STALE; /* another client was first */
+    }
     registry_answer_free(&answer);
     return version;
+}
+
+static struct call_registry_request registration_of(const struct rest_call *call)
+{
+    struct call_registry_request request = rest_request(call, REGISTRY_REGISTER);
+    request.id = member_number(call->body, "id");
+    request.version = member_number(call->body, "version");
+    return request;
+}
+
+static json_t *register_candidate(struct rest_call *call, struct candidate *candidate)
+{
+    const struct call_registry_request request = registration_of(call);
+    if (candidate->is_importing && request.id > 0) { /* any text; its bytes make the GUID */
+        return add_version(call, candidate, request, false);
+    }
+    /* Serializers register at every start, also with the right to read alone. */
+    bool is_parsed = parse_candidate(call, candidate);
+    json_t *found = is_parsed ? find(call, candidate, REGISTRY_LIVE)
+                              : find_as_sent(call, candidate, REGISTRY_LIVE);
+    if (found != NULL ? satisfies(found, &request) : !is_unknown(call)) {
+        return found;
+    }
+    json_decref(found);
+    return is_parsed ? add_version(call, candidate, request,
+                                   call->failure.code == REGISTRY_UNKNOWN_SUBJECT)
+                     : NULL;
+}
+
+json_t *rest_check_import(struct rest_call *call)
+{
+    struct candidate candidate;
+    struct registry_answer answer = {0};
+    bool fits = read_sent(call, &candidate) &&
+                rest_check_extended(call, REGISTRY_NOT_PERMITTED, "The check of an import");
+    struct call_registry_request request = registration_of(call);
+    request.schema = candidate.sent;
+    request.is_dry_run = true;
+    if (fits && (request.id <= 0 || request.version <= 0)) {
+        fits = schema_failure_set(&call->failure, REGISTRY_INVALID_SCHEMA,
+                                  "An imported schema needs an id and a version above 0.");
+    }
+    fits = fits && rest_ask(call, &request, &answer);
+    registry_answer_free(&answer);
+    candidate_free(&candidate);
+    return fits ? json_object() : NULL;
 }
 
 json_t *rest_register(struct rest_call *call)

@@ -10,6 +10,7 @@
 #include "broker/access/denial.h"
 #include "broker/state/broker_process.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define SHARD_WAIT_MS 5000
@@ -21,6 +22,8 @@ struct rights_query {
     bool reports_denials;
     bool is_decided;
     enum acl_operation operation;
+    bool is_first_version;
+    char shared_subject[REGISTRY_NAME_BYTES_MAX + 1]; /* of a change; "": none */
     size_t count;
     struct {
         char topic[REGISTRY_NAME_BYTES_MAX + 1]; /* "": the subject has none */
@@ -38,6 +41,12 @@ bool rest_rights_allow_ids(const struct page_request *request)
     return request->sender.kind == SENDER_USER || is_exempt(request);
 }
 
+struct wire_string rest_rights_owner(const struct page_request *request)
+{
+    bool is_open = request->sender.kind != SENDER_USER && is_exempt(request);
+    return wire_string_from(is_open ? "" : client_user(&request->client));
+}
+
 static void copy_topic(char topic[REGISTRY_NAME_BYTES_MAX + 1], struct wire_string subject)
 {
     static const char *const suffixes[] = {"-key", "-value"};
@@ -49,6 +58,28 @@ static void copy_topic(char topic[REGISTRY_NAME_BYTES_MAX + 1], struct wire_stri
             memcpy(topic, subject.data, length - suffix_length);
         }
     }
+}
+
+/* Only ACLs that exist count here, and a denial of either name wins. */
+static struct acl_decision decide_shared(const struct broker_shard *shard,
+                                         const struct rights_query *query,
+                                         struct acl_question question)
+{
+    const struct acl_table *acls = cluster_acls(shard->metadata);
+    const char *subject = query->shared_subject;
+    const char *hyphen = strrchr(subject, '-');
+    const char *dot = strrchr(subject, '.');
+    bool names_topic = hyphen != NULL && (dot == NULL || strcmp(dot, ".proto") != 0);
+    struct acl_decision own = acl_decide(acls, &question);
+    if (!own.is_allowed && own.reason != NULL) {
+        return own;
+    }
+    if (names_topic) {
+        question.resource_name.length = (int32_t)(hyphen - subject);
+        struct acl_decision of_topic = acl_decide(acls, &question);
+        return of_topic.reason != NULL ? of_topic : own;
+    }
+    return !own.is_allowed && query->is_first_version ? acl_decide_any(acls, &question) : own;
 }
 
 static bool allows(struct broker_shard *shard, const struct rights_query *query, const char *topic)
@@ -73,6 +104,12 @@ static bool allows(struct broker_shard *shard, const struct rights_query *query,
     if (reads || question.resource_type == ACL_RESOURCE_TOPIC) {
         question.operation = query->operation;
         decision = access_decide(shard, &question);
+    }
+    if (*query->shared_subject != '\0') {
+        question.operation = query->operation;
+        question.resource_type = ACL_RESOURCE_TOPIC;
+        question.resource_name = wire_string_from(query->shared_subject);
+        decision = decide_shared(shard, query, question);
     }
     if (!decision.is_allowed && query->reports_denials) {
         (void)denial_report_of(shard, client, "SchemaRegistry", &question, decision.reason);
@@ -117,15 +154,37 @@ static bool run(struct rest_call *call, struct rights_query *query, bool *is_all
                                             "The broker cannot check rights now. Try again.");
 }
 
+static struct rights_query *query_about(const struct rest_call *call, enum acl_operation operation,
+                                        const char *subject)
+{
+    struct rights_query *query = query_new(call, operation, 1);
+    copy_topic(query->items[0].topic, wire_string_from(subject));
+    if (*query->items[0].topic == '\0' && operation != ACL_OPERATION_DESCRIBE &&
+        operation != ACL_OPERATION_ALTER) {
+        snprintf(query->shared_subject, sizeof query->shared_subject, "%s", subject);
+    }
+    return query;
+}
+
+bool rest_rights_allow_first_version(struct rest_call *call)
+{
+    if (is_exempt(call->request)) {
+        return false;
+    }
+    bool is_allowed = false;
+    struct rights_query *query = query_about(call, ACL_OPERATION_WRITE, call->path.subject);
+    query->is_first_version = true;
+    return run(call, query, &is_allowed) && is_allowed;
+}
+
 bool rest_rights_check(struct rest_call *call, enum acl_operation operation, const char *subject)
 {
     if (is_exempt(call->request)) {
         return true;
     }
     bool is_allowed = false;
-    struct rights_query *query = query_new(call, operation, 1);
+    struct rights_query *query = query_about(call, operation, subject);
     query->reports_denials = true;
-    copy_topic(query->items[0].topic, wire_string_from(subject));
     return run(call, query, &is_allowed) &&
            (is_allowed ||
             schema_failure_set(&call->failure, REST_FORBIDDEN, ACCESS_DENIAL_MESSAGE));

@@ -3,7 +3,9 @@
  * rest_rights.h -- decides what a client of the schema registry may do with a subject.
  *
  * The subjects T-key and T-value follow the ACLs of topic T.  Any other subject, and the registry
- * as a whole, may be read by every user.  Alter on the cluster allows everything.
+ * as a whole, may be read by every user.  Changes of such a shared subject follow the
+ * topic ACLs for its own name, or for the part before its last hyphen.  Alter on the cluster allows
+ * everything.
  *
  * Private: only for the files of this folder.
  *
@@ -23,6 +25,11 @@ bool rest_rights_allow_ids(const struct page_request *request);
 /* Checks an operation on the subject's topic, and logs a denial.  Subject "": the whole registry.
  * ACL_OPERATION_DESCRIBE stands for reading; ACL_OPERATION_ALTER needs the cluster's right. */
 bool rest_rights_check(struct rest_call *call, enum acl_operation operation, const char *subject);
+/* Returns true when ACLs let the client give the call's subject its first version, as a producer of
+ * any topic. */
+bool rest_rights_allow_first_version(struct rest_call *call);
+/* Returns the user whose share of the registry a write uses; empty on an open registry. */
+struct wire_string rest_rights_owner(const struct page_request *request);
 /* Tells for each entry whether the client may read its subject.  Below the path of a subject,
  * whose right is checked already, the client gets all entries. */
 bool rest_rights_filter(struct rest_call *call, const struct call_registry_response *page,

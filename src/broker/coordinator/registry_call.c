@@ -11,6 +11,7 @@
 #include "broker/route/shard_call.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
+#include "cluster/feature.h"
 
 #include <stdio.h>
 
@@ -43,7 +44,7 @@ static void finish(struct broker_shard *shard, const void *data)
     if (call->response != NULL) {
         struct wire_cursor cursor;
         wire_cursor_init(&cursor, call->response->data, call->response->length_bytes, &arena);
-        is_decoded = call_registry_response_decode(&response, REGISTRY_CALL_VERSION, &cursor);
+        is_decoded = call_registry_response_decode(&response, call->relayed.version, &cursor);
     }
     if (!is_decoded) {
         response = (struct call_registry_response){.error_code = (int16_t)call->error};
@@ -103,13 +104,15 @@ static void start(struct call *call, struct call_registry_request request, uint6
         end(call, call->origin, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
         return;
     }
+    int16_t level = cluster_feature_level(call->origin->metadata, CLUSTER_FEATURE_FLOTILLA);
+    int16_t version = level >= CLUSTER_LEVEL_SHARE_LOCKS ? REGISTRY_CALL_VERSION : 0;
     request.is_for_leader = true;
     struct wire_writer body;
     wire_writer_init(&body, 256);
-    call_registry_request_encode(&request, REGISTRY_CALL_VERSION, &body);
+    call_registry_request_encode(&request, version, &body);
     call->relayed = (struct relayed){.broker_id = (uint32_t)leader,
                                      .type = CALL_REGISTRY_TYPE,
-                                     .version = REGISTRY_CALL_VERSION,
+                                     .version = version,
                                      .body = wire_writer_take(&body),
                                      .client = &broker,
                                      .done = relayed};

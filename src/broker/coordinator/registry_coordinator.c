@@ -8,6 +8,7 @@
 #include "broker/coordinator/registry_coordinator.h"
 
 #include "base/memory.h"
+#include "broker/connection/request.h"
 #include "broker/coordinator/coordinator.h"
 #include "broker/coordinator/state_machine.h"
 #include "registry/table.h"
@@ -56,8 +57,8 @@ static void propose(struct registry_coordinator *coordinator, struct buf *batch)
 
 static void serve(struct registry_coordinator *coordinator, struct registry_item *item)
 {
-    struct registry_outcome outcome =
-        registry_serve(coordinator->table, request_of(item), coordinator->wall_ms);
+    struct registry_outcome outcome = registry_serve(
+        coordinator->table, request_of(item), item->call.request->version, coordinator->wall_ms);
     item->response = outcome.response;
     if (outcome.batch == NULL) {
         coordinator_item_done_if_confirmed(&item->call.item, WIRE_ERROR_NONE);

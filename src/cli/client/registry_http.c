@@ -16,6 +16,7 @@
 #include <string.h>
 
 #define RETRY_MS 200
+#define PAGE_ITEMS 4096
 
 bool registry_http_open(struct registry_http *registry, const struct tool_options *options)
 {
@@ -141,9 +142,17 @@ static json_t *demand(struct registry_http *registry, json_t *response, bool is_
 json_t *registry_http_list(struct registry_http *registry, const char *path)
 {
     json_t *all = json_array();
+    size_t limit = PAGE_ITEMS;
     for (bool has_more = true; has_more;) {
-        json_t *page =
-            registry_http_ask(registry, "GET", NULL, "%s&offset=%zu", path, json_array_size(all));
+        json_t *page = registry_http_ask(registry, "GET", NULL, "%s&offset=%zu&limit=%zu", path,
+                                         json_array_size(all), limit);
+        if (page == NULL && registry->code == REGISTRY_TOO_LARGE && limit > 1) {
+            limit /= 16;
+            continue;
+        }
+        FOR_EACH_ITEM (item, page) {
+            json_object_del(item, "schema");
+        }
         if (demand(registry, page, json_is_array(page)) == NULL) {
             json_decref(all);
             return NULL;
@@ -176,6 +185,20 @@ static json_t *read_numbers(struct registry_http *registry, const char *segment,
     return numbers;
 }
 
+static void trim_metadata(json_t *version)
+{
+    json_t *metadata = json_object_get(version, "metadata");
+    for (void *at = json_object_iter(metadata); at != NULL;) {
+        const char *name = json_object_iter_key(at);
+        const json_t *part = json_object_iter_value(at);
+        at = json_object_iter_next(metadata, at);
+        if (json_is_null(part) || ((json_is_object(part) || json_is_array(part)) &&
+                                   json_object_size(part) + json_array_size(part) == 0)) {
+            json_object_del(metadata, name);
+        }
+    }
+}
+
 static json_t *read_version(struct registry_http *registry, const char *subject, const char *number,
                             bool is_deleted)
 {
@@ -188,6 +211,7 @@ static json_t *read_version(struct registry_http *registry, const char *subject,
         NULL) {
         return NULL;
     }
+    trim_metadata(version);
     json_object_set_new(version, "subject", json_string(subject));
     json_object_set_new(version, "schemaType", json_string(registry_type_of(version)));
     json_object_set_new(version, "deleted", json_boolean(is_deleted));

@@ -40,9 +40,10 @@ const char *registry_cut_version(char *subject);
 /* Sends a request to the addresses in turn; the request must be safe to repeat.  body: or NULL. */
 json_t *registry_http_ask(struct registry_http *registry, const char *method, const json_t *body,
                           const char *path, ...) __attribute__((format(printf, 4, 5)));
-/* Reads all pages of a listing.  The path has a query already. */
+/* Reads all pages of a listing, and drops the texts of schemas.  The path has a query already. */
 json_t *registry_http_list(struct registry_http *registry, const char *path);
-/* Reads all versions of a subject.  Each has schemaType, references and deleted. */
+/* Reads all versions of a subject.  Each has schemaType, references and deleted, and
+ * no empty part of metadata. */
 json_t *registry_http_versions(struct registry_http *registry, const char *subject,
                                bool with_deleted);
 

@@ -36,6 +36,7 @@ const struct tool_command *const command_table[] = {
     &command_schema_get,
     &command_schema_register,
     &command_schema_check,
+    &command_schema_configure,
     &command_schema_delete,
     &command_schema_import,
     &command_mirror_run,

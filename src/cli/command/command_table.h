@@ -40,6 +40,7 @@ extern const struct tool_command command_schema_list;
 extern const struct tool_command command_schema_get;
 extern const struct tool_command command_schema_register;
 extern const struct tool_command command_schema_check;
+extern const struct tool_command command_schema_configure;
 extern const struct tool_command command_schema_delete;
 extern const struct tool_command command_schema_import;
 extern const struct tool_command command_mirror_run;

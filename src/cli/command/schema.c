@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * schema.c -- flotilla schema list, get, register, check and delete.
+ * schema.c -- flotilla schema list, get, register, check, configure and delete.
  */
 #include "cli/client/registry_http.h"
 #include "cli/command/command_table.h"
@@ -72,12 +72,25 @@ static void print_table(const json_t *rows)
     table_print(rows, columns);
 }
 
+/* Asks for schemas only when the output has more than names. */
+static json_t *list_subjects(struct call *call)
+{
+    if (call->options->json || call->options->prefers_tables) {
+        return registry_http_list(&call->registry, "/schemas?latestOnly=true");
+    }
+    json_t *rows = registry_http_list(&call->registry, "/subjects?deleted=false");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_array_set_new(rows, i, json_pack("{sO}", "subject", json_array_get(rows, i)));
+    }
+    return rows;
+}
+
 static int list(struct call *call)
 {
     bool with_deleted = tool_has_flag(call->options, "--deleted");
     json_t *rows = call->subject != NULL
                        ? registry_http_versions(&call->registry, call->subject, with_deleted)
-                       : registry_http_list(&call->registry, "/schemas?latestOnly=true");
+                       : list_subjects(call);
     json_t *deleted = rows != NULL && call->subject == NULL && with_deleted
                           ? registry_http_list(&call->registry, "/subjects?deletedOnly=true")
                           : json_array();
@@ -279,6 +292,66 @@ static int run_schema_check(const struct tool_options *options)
     return run_with_file(options, check);
 }
 
+/* ---- configure ---- */
+
+static void print_config(const json_t *config)
+{
+    printf("compatibility: %s\npolicy: %s\nnormalize: %s\n",
+           member_text(config, "compatibilityLevel"), member_text(config, "compatibilityPolicy"),
+           member_is_true(config, "normalize") ? "true" : "false");
+}
+
+static json_t *ask_config(struct call *call, const char *method, const json_t *body)
+{
+    return registry_http_ask(&call->registry, method, body, "/config%s%s?defaultToGlobal=true",
+                             call->subject != NULL ? "/" : "", call->segment.text);
+}
+
+static bool change_config(struct call *call)
+{
+    const char *level = tool_take_option(call->options, "--compatibility");
+    const char *policy = tool_take_option(call->options, "--policy");
+    bool normalizes = tool_has_flag(call->options, "--normalize");
+    bool resets = tool_has_flag(call->options, "--reset");
+    json_t *body = json_pack(
+        "{so* so* so*}", "compatibility", level != NULL ? tool_json_text(level) : NULL,
+        "compatibilityPolicy", policy != NULL ? tool_json_text(policy) : NULL, "normalize",
+        normalizes || tool_has_flag(call->options, "--no-normalize") ? json_boolean(normalizes)
+                                                                     : NULL);
+    bool is_done = true;
+    if (resets || json_object_size(body) > 0) {
+        json_t *response = ask_config(call, resets ? "DELETE" : "PUT", resets ? NULL : body);
+        is_done = response != NULL || call->registry.code == REGISTRY_NO_OWN_LEVEL;
+        json_decref(response);
+    }
+    json_decref(body);
+    return is_done;
+}
+
+static int configure(struct call *call)
+{
+    json_t *config = change_config(call) ? ask_config(call, "GET", NULL) : NULL;
+    if (config == NULL) {
+        return fail(call);
+    }
+    json_object_update_missing_new(
+        config, json_pack("{ss sb}", "compatibilityPolicy", "STRICT", "normalize", false));
+    tool_print(call->options, config, print_config);
+    return TOOL_DONE;
+}
+
+static int run_schema_configure(const struct tool_options *options)
+{
+    if ((tool_positional(options, 0) != NULL) == tool_has_flag(options, "--global")) {
+        return tool_usage("schema configure needs either a subject or --global");
+    }
+    bool is_valid = tool_check_once(options, "--compatibility --policy") &&
+                    tool_check_exclusive(options, "--reset --compatibility") &&
+                    tool_check_exclusive(options, "--reset --policy") &&
+                    tool_check_exclusive(options, "--reset --normalize --no-normalize");
+    return is_valid ? run(options, NULL, configure) : TOOL_USAGE;
+}
+
 /* ---- delete ---- */
 
 static int delete_versions(struct call *call)
@@ -356,6 +429,25 @@ const struct tool_command command_schema_check = {
     .examples = TOOL_EXAMPLES("flotilla schema check orders-value order.avsc"),
     .positionals_max = 2,
     .run = run_schema_check,
+};
+
+const struct tool_command command_schema_configure = {
+    .group = "schema",
+    .name = "configure",
+    .usage = "[SUBJECT]",
+    .text = "Sets the compatibility level of a subject, and prints the config in force.",
+    .details = "A level is NONE, or BACKWARD, FORWARD or FULL with or without _TRANSITIVE.",
+    .options =
+        TOOL_OPTIONS({"--compatibility", 0, "LEVEL", "the level that new versions must pass"},
+                     {"--policy", 0, "strict|lenient", "how JSON Schemas are compared"},
+                     {"--normalize", 0, NULL, "ignore differences of spelling and order"},
+                     {"--no-normalize", 0, NULL, "do so only when a client asks for it"},
+                     {"--reset", 0, NULL, "delete the config, so that the defaults count"},
+                     {"--global", 0, NULL, "the defaults of all subjects, in place of a subject"}),
+    .examples = TOOL_EXAMPLES("flotilla schema configure orders-value --compatibility FULL",
+                              "flotilla schema configure --global"),
+    .positionals_max = 1,
+    .run = run_schema_configure,
 };
 
 const struct tool_command command_schema_delete = {

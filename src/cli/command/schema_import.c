@@ -3,7 +3,8 @@
  * schema_import.c -- flotilla schema import: copies another registry with its ids.
  *
  * The command reads both registries whole and plans their difference.  It writes only when the plan
- * has no obstacle, so a second run does what the first has left.
+ * has no obstacle, so a second run does what the first has left.  Only the source's ids are
+ * reserved before, and whatever follows: records may carry the ids of schemas that never come.
  */
 #include "cli/client/registry_http.h"
 #include "cli/command/command_table.h"
@@ -15,6 +16,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#define ENTRY_BYTES 1200 /* more than a version or a reference takes in the target, beside texts   \
+                          */
+
 /* A registry and what it holds. */
 struct side {
     const char *name;
@@ -22,6 +26,7 @@ struct side {
     json_t *versions; /* by key_of() */
     json_t *ids;      /* a version for each id */
     json_t *configs;  /* by subject; "": the global one */
+    long long highest_id;
 };
 
 struct import {
@@ -31,7 +36,13 @@ struct import {
     json_t *visited;   /* keys of the source's versions that are planned */
     json_t *additions; /* versions, each behind its references */
     json_t *deletions; /* the same; they are deleted from the last to the first */
-    json_t *levels;    /* by subject */
+    json_t *levels;    /* the configs to write, by subject */
+    json_t *modes;     /* the subjects whose mode in the target is checked */
+    json_t *left_out;  /* a version for each id of the excluded subjects */
+    bool is_dry;
+    bool is_extended;     /* the target reserves ids and checks versions */
+    bool has_max_id;      /* the source has named its highest id */
+    long long free_bytes; /* of such a target, after the planned versions */
     size_t obstacle_count;
 };
 
@@ -92,6 +103,59 @@ __attribute__((format(printf, 2, 3))) static void refuse(struct import *import, 
     import->obstacle_count++;
 }
 
+/* ---- Reserving ---- */
+
+static void note_id(struct side *side, long long id)
+{
+    side->highest_id = id > side->highest_id ? id : side->highest_id;
+}
+
+/* Other registries lack the route, and Flotilla refuses it below feature level 12. */
+static bool read_import_state(struct import *import)
+{
+    struct side *target = &import->target;
+    json_t *state = registry_http_ask(&target->registry, "GET", NULL, "/import");
+    import->is_extended = state != NULL;
+    import->free_bytes = member_or_zero(state, "freeBytes");
+    note_id(target, member_or_zero(state, "maxId"));
+    json_decref(state);
+    return import->is_extended || target->registry.status == 404 ||
+           target->registry.code == REGISTRY_NOT_PERMITTED || fail(target, "the reserved ids");
+}
+
+/* The highest id may belong to a schema that no listing shows. */
+static bool read_max_id(struct import *import)
+{
+    struct side *source = &import->source;
+    json_t *schema = registry_http_ask(&source->registry, "GET", NULL,
+                                       "/schemas/ids/%lld?fetchMaxId=true", source->highest_id);
+    import->has_max_id = member_or_zero(schema, "maxId") > 0;
+    note_id(source, member_or_zero(schema, "maxId"));
+    json_decref(schema);
+    return source->registry.status == 200 || source->registry.status / 100 == 4 ||
+           fail(source, "the highest id");
+}
+
+static bool reserve_ids(struct import *import)
+{
+    struct side *target = &import->target;
+    long long id = import->source.highest_id;
+    if (!import->is_extended || id <= target->highest_id) {
+        return true;
+    }
+    if (id >= INT32_MAX) {
+        tool_fail("the source has given the id %lld, which leaves none for new schemas", id);
+        return false;
+    }
+    json_t *body = json_pack("{sI}", "maxId", id);
+    json_t *state = import->is_dry ? json_object()
+                                   : registry_http_ask(&target->registry, "PUT", body, "/import");
+    note_id(target, state != NULL ? id : 0);
+    json_decref(state);
+    json_decref(body);
+    return target->highest_id == id || fail(target, "the reserved ids");
+}
+
 /* ---- Reading ---- */
 
 static bool read_config(struct side *side, const char *subject)
@@ -112,30 +176,56 @@ static bool read_subject(struct side *side, const char *subject)
     FOR_EACH_ITEM (version, versions) {
         json_object_set(side->versions, key_of(version).text, version);
         json_object_set(side->ids, id_of(version).text, version);
+        note_id(side, member_number(version, "id"));
     }
     json_decref(versions);
     progress_show("reading %s: %zu versions", side->name, json_object_size(side->versions));
     return read_config(side, subject);
 }
 
+/* A subject may be left out because it cannot be read. */
+static void read_left_out(struct import *import, const char *subject)
+{
+    json_t *versions = registry_http_versions(&import->source.registry, subject, true);
+    if (versions == NULL && !import->has_max_id) {
+        tool_fail("the ids of %s are unknown, and may be given again: %s", subject,
+                  import->source.registry.error);
+    }
+    FOR_EACH_ITEM (version, versions) {
+        json_object_set(import->left_out, id_of(version).text, version);
+        note_id(&import->source, member_number(version, "id"));
+    }
+    json_decref(versions);
+}
+
+static bool read_source_subject(struct import *import, const char *subject)
+{
+    struct side *source = &import->source;
+    bool is_first = source->highest_id == 0;
+    if (is_excluded(import, subject)) {
+        read_left_out(import, subject);
+    } else if (strncmp(subject, ":.", 2) == 0) {
+        refuse(import, "%s: subjects in contexts are not supported", subject);
+    } else if (!read_subject(source, subject)) {
+        return false;
+    }
+    return !is_first || source->highest_id == 0 || (read_max_id(import) && reserve_ids(import));
+}
+
 static bool read_side(struct import *import, struct side *side)
 {
+    bool is_source = side == &import->source;
     json_t *subjects = registry_http_list(&side->registry, "/subjects?deleted=true");
     bool is_good = subjects != NULL ? read_config(side, "") : fail(side, "the subjects");
     FOR_EACH_ITEM (item, subjects) {
         const char *subject = json_string_value(item);
-        if (!is_good || subject == NULL ||
-            (side == &import->source && is_excluded(import, subject))) {
-            continue;
-        }
-        if (strncmp(subject, ":.", 2) == 0) {
-            refuse(import, "%s: subjects in contexts are not supported", subject);
-        } else {
-            is_good = read_subject(side, subject);
+        if (is_good && subject != NULL) {
+            is_good =
+                is_source ? read_source_subject(import, subject) : read_subject(side, subject);
         }
     }
     json_decref(subjects);
-    return is_good;
+    return (!is_source || reserve_ids(import)) && is_good;
 }
 
 /* Not every registry lists the subjects of other contexts, and older ones have no contexts. */
@@ -165,6 +255,11 @@ static bool is_set(const json_t *value)
            !(json_is_object(value) && json_object_size(value) == 0);
 }
 
+static bool has(const json_t *object, const char *field)
+{
+    return is_set(json_object_get(object, field));
+}
+
 static bool agree(const json_t *left, const json_t *right, const char *field)
 {
     return json_equal(json_object_get(left, field), json_object_get(right, field));
@@ -173,7 +268,19 @@ static bool agree(const json_t *left, const json_t *right, const char *field)
 static bool is_same_schema(const json_t *left, const json_t *right)
 {
     return agree(left, right, "id") && agree(left, right, "schema") &&
-           agree(left, right, "schemaType") && agree(left, right, "references");
+           agree(left, right, "schemaType") && agree(left, right, "references") &&
+           (agree(left, right, "metadata") || !(has(left, "metadata") || has(right, "metadata")));
+}
+
+static json_t *body_of(const json_t *version)
+{
+    static const char *const fields[] = {"id",         "version", "schemaType",
+                                         "references", "schema",  "metadata"};
+    json_t *body = json_object();
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        json_object_set(body, fields[i], json_object_get(version, fields[i]));
+    }
+    return body;
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): REGISTRY_REFERENCES_MAX limits the depth. */
@@ -198,10 +305,13 @@ static void plan_version(struct import *import, json_t *version, int depth)
     const json_t *copy = json_object_get(import->target.versions, key.text);
     const json_t *owner = json_object_get(import->target.ids, id_of(version).text);
     bool is_deleted = member_is_true(version, "deleted");
-    if (is_set(json_object_get(version, "ruleSet")) ||
-        is_set(json_object_get(version, "metadata"))) {
-        refuse(import, "%s has %s, which is not supported", key.text,
-               is_set(json_object_get(version, "ruleSet")) ? "a ruleSet" : "metadata");
+    const json_t *twin = json_object_get(import->source.ids, id_of(version).text);
+    if (has(version, "ruleSet")) {
+        refuse(import, "%s has a ruleSet, which is not supported", key.text);
+    } else if (has(version, "metadata") && !import->is_extended) {
+        refuse(import, "%s has metadata, which " REGISTRY_NEEDS_UPGRADE, key.text);
+    } else if (!is_same_schema(version, twin)) {
+        refuse(import, "%s has the id of %s, but another schema", key.text, key_of(twin).text);
     } else if (copy != NULL && !is_same_schema(version, copy)) {
         refuse(import, "%s has another schema or id in the target", key.text);
     } else if (owner != NULL && !is_same_schema(version, owner)) {
@@ -217,26 +327,180 @@ static void plan_version(struct import *import, json_t *version, int depth)
     }
 }
 
+static bool is_supported(const json_t *config, const char *field)
+{
+    static const char *const levels[] = {"NONE",
+                                         "BACKWARD",
+                                         "FORWARD",
+                                         "FULL",
+                                         "BACKWARD_TRANSITIVE",
+                                         "FORWARD_TRANSITIVE",
+                                         "FULL_TRANSITIVE"};
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        if (member_is(config, field, levels[i])) {
+            return strcmp(field, "compatibilityLevel") == 0;
+        }
+    }
+    if (member_is(config, field, "STRICT") || member_is(config, field, "LENIENT")) {
+        return strcmp(field, "compatibilityPolicy") == 0;
+    }
+    return json_is_boolean(json_object_get(config, field)) && strcmp(field, "normalize") == 0;
+}
+
 static void plan_config(struct import *import, const char *subject, json_t *config)
 {
+    const json_t *copy = json_object_get(import->target.configs, subject);
+    const char *name = *subject != 0 ? subject : "the source";
+    bool would_normalize =
+        has(copy, "normalize") || has(json_object_get(import->source.configs, ""), "normalize");
+    json_t *changes = json_object();
     const char *field;
     json_t *value;
     json_object_foreach(config, field, value)
     {
-        if (!is_set(value) || is_excluded(import, field)) {
+        bool is_level = strcmp(field, "compatibilityLevel") == 0;
+        bool overrides = would_normalize && json_is_false(value) && strcmp(field, "normalize") == 0;
+        if (!(is_set(value) || overrides) || is_excluded(import, field)) {
             continue;
         }
-        if (strcmp(field, "compatibilityLevel") != 0) {
-            refuse(import, "%s has the config %s, which is not supported",
-                   *subject != 0 ? subject : "the source", field);
-        } else if (!agree(config, json_object_get(import->target.configs, subject), field)) {
-            json_object_set(import->levels, subject, value);
+        if (!is_supported(config, field)) {
+            refuse(import, "%s has the config %s, which is not supported", name, field);
+        } else if (!is_level && !import->is_extended) {
+            refuse(import, "%s has the config %s, which " REGISTRY_NEEDS_UPGRADE, name, field);
+        } else if (!agree(config, copy, field)) {
+            json_object_set(changes, is_level ? "compatibility" : field, value);
+        }
+    }
+    if (json_object_size(changes) > 0) {
+        json_object_set(import->levels, subject, changes);
+    }
+    json_decref(changes);
+}
+
+/* A target that cannot reserve ids gets the version with the highest one first. */
+static void plan_highest_id(struct import *import)
+{
+    struct key id;
+    snprintf(id.text, sizeof id.text, "%lld", import->source.highest_id);
+    json_t *version = json_object_get(import->source.ids, id.text);
+    if (version != NULL) {
+        plan_version(import, version, 0);
+    } else {
+        refuse(import,
+               "the source's id %s is not imported, and its reservation " REGISTRY_NEEDS_UPGRADE,
+               id.text);
+    }
+}
+
+/* ---- Checking the plan ---- */
+
+/* The target deletes no version to which a live one refers. */
+static void check_referrers(struct import *import, json_t *versions)
+{
+    const char *key;
+    json_t *version;
+    json_object_foreach(versions, key, version)
+    {
+        bool is_live = !member_is_true(version, "deleted") &&
+                       !member_is_true(json_object_get(import->source.versions, key), "deleted");
+        FOR_EACH_ITEM (reference, json_object_get(version, "references")) {
+            const struct key needed = key_of(reference);
+            if (is_live &&
+                member_is_true(json_object_get(import->source.versions, needed.text), "deleted") &&
+                !member_is_true(json_object_get(import->target.versions, needed.text), "deleted")) {
+                refuse(import, "%s refers to %s, which the source has soft-deleted", key,
+                       needed.text);
+            }
         }
     }
 }
 
+static void warn_of_taken_ids(const struct import *import)
+{
+    const char *id;
+    json_t *version;
+    json_object_foreach(import->left_out, id, version)
+    {
+        const json_t *owner = json_object_get(import->target.ids, id);
+        if (owner != NULL && !is_same_schema(version, owner)) {
+            tool_fail("records of %s would be read as %s, which has the id %s in the target",
+                      key_of(version).text, key_of(owner).text, id);
+        }
+    }
+}
+
+/* A subject's own mode wins over the global mode IMPORT.  This function and the next return false
+ * when the target does not answer. */
+static bool check_mode(struct import *import, const char *subject, bool adds)
+{
+    struct side *target = &import->target;
+    if (*subject == 0 || json_object_get(import->modes, subject) != NULL) {
+        return true;
+    }
+    json_object_set_new(import->modes, subject, json_true());
+    json_t *mode = registry_http_ask(&target->registry, "GET", NULL, "/mode/%s",
+                                     registry_segment(subject).text);
+    if (member_is(mode, "mode", "READONLY") || (adds && member_is(mode, "mode", "READWRITE"))) {
+        refuse(import, "%s has a mode of its own in the target: DELETE its path /mode/%s", subject,
+               registry_segment(subject).text);
+    }
+    json_decref(mode);
+    return target->registry.status == 200 || target->registry.status / 100 == 4 ||
+           fail(target, subject);
+}
+
+static bool check_addition(struct import *import, json_t *version)
+{
+    struct side *target = &import->target;
+    json_t *body = body_of(version);
+    progress_show("checking the id %s", id_of(version).text);
+    json_decref(registry_http_ask(&target->registry, "POST", body, "/import/check/%s",
+                                  registry_segment(subject_of(version)).text));
+    size_t bytes = ENTRY_BYTES + 2 * strlen(subject_of(version));
+    if (json_object_get(target->ids, id_of(version).text) == NULL) {
+        json_object_set(target->ids, id_of(version).text, version);
+        bytes += json_string_length(json_object_get(body, "schema")) +
+                 ENTRY_BYTES * member_length(body, "references");
+        json_object_del(body, "schema");
+        bytes += json_dumpb(body, NULL, 0, JSON_COMPACT);
+    }
+    import->free_bytes -= (long long)bytes;
+    json_decref(body);
+    if (target->registry.status / 100 == 4) {
+        refuse(import, "%s: %s", key_of(version).text, target->registry.error);
+        return true;
+    }
+    return target->registry.status == 200 || fail(target, key_of(version).text);
+}
+
+static bool check_plan(struct import *import)
+{
+    check_referrers(import, import->source.versions);
+    check_referrers(import, import->target.versions);
+    warn_of_taken_ids(import);
+    bool is_good = true;
+    FOR_EACH_ITEM (version, import->additions) {
+        is_good = is_good && check_mode(import, subject_of(version), true) &&
+                  (!import->is_extended || check_addition(import, version));
+    }
+    FOR_EACH_ITEM (version, import->deletions) {
+        is_good = is_good && check_mode(import, subject_of(version), false);
+    }
+    for (void *at = json_object_iter(import->levels); at != NULL;
+         at = json_object_iter_next(import->levels, at)) {
+        is_good = is_good && check_mode(import, json_object_iter_key(at), false);
+    }
+    if (import->free_bytes < 0) {
+        refuse(import, "the target lacks room for about %lld KiB", -import->free_bytes / 1024 + 1);
+    }
+    return is_good;
+}
+
 static bool plan(struct import *import)
 {
+    if (import->source.highest_id > import->target.highest_id) {
+        plan_highest_id(import);
+    }
     const char *key;
     json_t *value;
     json_object_foreach(import->source.versions, key, value)
@@ -246,6 +510,9 @@ static bool plan(struct import *import)
     json_object_foreach(import->source.configs, key, value)
     {
         plan_config(import, key, value);
+    }
+    if (!check_plan(import)) {
+        return false;
     }
     if (import->obstacle_count > 0) {
         tool_fail("nothing was imported; --exclude leaves out a subject, a context or a config");
@@ -258,11 +525,7 @@ static bool plan(struct import *import)
 /* Records name their schema by id or GUID, so both must be those of the source. */
 static bool add_version(struct side *target, json_t *version)
 {
-    static const char *const fields[] = {"id", "version", "schemaType", "references", "schema"};
-    json_t *body = json_object();
-    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
-        json_object_set(body, fields[i], json_object_get(version, fields[i]));
-    }
+    json_t *body = body_of(version);
     json_t *copy = registry_http_ask(&target->registry, "POST", body, "/subjects/%s/versions",
                                      registry_segment(subject_of(version)).text);
     bool is_same = agree(version, copy, "id") && agree(version, copy, "version");
@@ -290,16 +553,21 @@ static bool delete_version(struct side *target, const json_t *version)
     return is_deleted || fail(target, key_of(version).text);
 }
 
-static bool put(struct side *target, const char *path, const char *subject, const char *field,
-                const char *value)
+static bool put(struct side *target, const char *path, const char *subject, const json_t *body)
 {
-    json_t *body = json_pack("{ss?}", field, value);
     json_t *response = registry_http_ask(&target->registry, "PUT", body, "%s%s%s", path,
                                          *subject != 0 ? "/" : "", registry_segment(subject).text);
     bool is_put = response != NULL;
     json_decref(response);
+    return is_put || fail(target, *subject != 0 ? subject : path);
+}
+
+static bool put_mode(struct side *target, const char *mode)
+{
+    json_t *body = json_pack("{ss?}", "mode", mode);
+    bool is_put = put(target, "/mode?force=true", "", body);
     json_decref(body);
-    return is_put || fail(target, *subject != 0 ? subject : field);
+    return is_put;
 }
 
 static bool goes_on(size_t done, size_t all)
@@ -328,8 +596,7 @@ static bool write_plan(struct import *import, size_t all)
     json_object_foreach(import->levels, subject, level)
     {
         is_good =
-            is_good && goes_on(done++, all) &&
-            put(&import->target, "/config", subject, "compatibility", json_string_value(level));
+            is_good && goes_on(done++, all) && put(&import->target, "/config", subject, level);
     }
     return is_good;
 }
@@ -346,10 +613,10 @@ static bool write_in_import_mode(struct import *import)
     bool stays_importing = member_is(before, "mode", "IMPORT");
     if (is_good && all > 0) {
         progress_catch_interrupts();
-        is_good = put(target, "/mode?force=true", "", "mode", "IMPORT");
+        is_good = put_mode(target, "IMPORT");
         if (is_good || target->registry.status / 100 != 4) { /* a timeout may hide the change */
             is_good = is_good && write_plan(import, all);
-            stays_importing = !put(target, "/mode?force=true", "", "mode", mode) || stays_importing;
+            stays_importing = !put_mode(target, mode) || stays_importing;
         }
     }
     if (stays_importing) {
@@ -369,8 +636,10 @@ static bool write_in_import_mode(struct import *import)
 static int import_from(struct import *import, const struct tool_options *source)
 {
     bool is_dry = tool_has_flag(import->options, "--dry-run");
+    import->is_dry = is_dry;
     if (!registry_http_open(&import->source.registry, source) ||
-        !registry_http_open(&import->target.registry, import->options) || !check_contexts(import) ||
+        !registry_http_open(&import->target.registry, import->options) ||
+        !read_import_state(import) || !check_contexts(import) ||
         !read_side(import, &import->source) || !read_side(import, &import->target) ||
         !plan(import) || (!is_dry && !write_in_import_mode(import))) {
         return TOOL_FAILED;
@@ -400,7 +669,8 @@ static int run_schema_import(const struct tool_options *options)
         .options = options, .source.name = "the source", .target.name = "the target"};
     json_t **const objects[] = {&import.source.versions, &import.source.ids, &import.source.configs,
                                 &import.target.versions, &import.target.ids, &import.target.configs,
-                                &import.visited,         &import.levels};
+                                &import.visited,         &import.levels,     &import.modes,
+                                &import.left_out};
     for (size_t i = 0; i < sizeof objects / sizeof objects[0]; i++) {
         *objects[i] = json_object();
     }
@@ -428,10 +698,10 @@ const struct tool_command command_schema_import = {
     .name = "import",
     .usage = "--from URL",
     .text = "Copies another schema registry with its ids, versions and configs.",
-    .details = "The command only reads the source, and may be repeated.  It writes nothing while\n"
-               "the source has rule sets, metadata or contexts, or while ids collide.  The\n"
-               "options of TLS and login count only for the target; --from-profile has those of\n"
-               "the source.",
+    .details = "The command only reads the source, and may be repeated.  It first reserves all\n"
+               "ids of the source.  It copies nothing while the source has rule sets or contexts,\n"
+               "or while ids collide.  The options of TLS and login count only for the target;\n"
+               "--from-profile has those of the source.",
     .options = TOOL_OPTIONS(
         {"--from", 0, "URL", "the source"},
         {"--from-profile", 0, "NAME",

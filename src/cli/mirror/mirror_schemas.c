@@ -156,6 +156,22 @@ static uint64_t id_of(const json_t *value)
     return (uint64_t)id;
 }
 
+/* A target below feature level 12 does not store the owner of a version. */
+static bool are_alike(const json_t *left, const json_t *right)
+{
+    bool is_alike = json_equal(left, right);
+    if (!is_alike && json_is_string(left) && json_is_string(right)) {
+        json_t *first = json_loads(json_string_value(left), JSON_ALLOW_NUL, NULL);
+        json_t *second = json_loads(json_string_value(right), JSON_ALLOW_NUL, NULL);
+        json_object_del(first, "owner");
+        json_object_del(second, "owner");
+        is_alike = json_equal(first, second);
+        json_decref(first);
+        json_decref(second);
+    }
+    return is_alike;
+}
+
 /* The source's tombstones expire, but its record of each hard deletion stays. */
 static void find_changes(json_t *theirs, json_t *ours, json_t *changes[CHANGES])
 {
@@ -165,17 +181,17 @@ static void find_changes(json_t *theirs, json_t *ours, json_t *changes[CHANGES])
     json_object_foreach(theirs, key, value)
     {
         bool is_used_id = has_type(key, "NOOP");
-        if (is_used_id) {
+        if (is_used_id && id_of(value) != 0) { /* a reservation has no id */
             map_put(&used_ids, id_of(value), value);
         }
-        if (json_is_string(value) && !json_equal(value, json_object_get(ours, key))) {
+        if (json_is_string(value) && !are_alike(value, json_object_get(ours, key))) {
             json_object_set_nocheck(changes[is_used_id ? USED_IDS : VALUES], key, value);
         }
     }
     json_object_foreach(ours, key, value)
     {
         const json_t *their = json_object_get(theirs, key);
-        if (!json_is_string(value) || json_equal(value, their)) {
+        if (!json_is_string(value) || are_alike(value, their)) {
             continue;
         }
         bool is_version = has_type(key, "SCHEMA");
@@ -199,7 +215,7 @@ bool mirror_compare_schemas(struct mirror *mirror)
     json_object_foreach(mirror->schemas.theirs.newest, key, value)
     {
         has_all &= json_is_null(value) ||
-                   json_equal(value, json_object_get(mirror->schemas.ours.newest, key));
+                   are_alike(value, json_object_get(mirror->schemas.ours.newest, key));
     }
     return has_all;
 }

@@ -55,7 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
                                                       .is_permanent = action % 2 == 1,
                                                       .with_texts = true,
                                                       .schema.type = wire_string_from("AVRO")};
-        struct registry_outcome outcome = registry_serve(table, &request, 0);
+        struct registry_outcome outcome = registry_serve(table, &request, REGISTRY_CALL_VERSION, 0);
         apply(table, outcome.batch);
         buf_release(outcome.response);
     }

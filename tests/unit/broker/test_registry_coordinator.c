@@ -61,7 +61,8 @@ static void ask(struct fixture *fixture, struct asked *asked, struct call_regist
     struct wire_writer nothing;
     wire_writer_init(&nothing, 0);
     *asked = (struct asked){.body = body, .error = WAITS};
-    exchange_prepare(&asked->exchange, &fixture->shard, CALL_REGISTRY_TYPE, 0, &nothing);
+    exchange_prepare(&asked->exchange, &fixture->shard, CALL_REGISTRY_TYPE, REGISTRY_CALL_VERSION,
+                     &nothing);
     struct coordinator_call *call =
         coordinator_call_new(&asked->exchange.request, &asked->body, sizeof(struct registry_item));
     coordinator_call_send(call, &registry_operation, wire_string_from(""), respond);

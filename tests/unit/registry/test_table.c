@@ -380,6 +380,89 @@ static void a_restore_repeats_and_takes_no_id_of_another_schema(void **state)
     desk_free(&source);
 }
 
+/* ---- Feature level 12 ---- */
+
+static void only_an_import_gives_a_reserved_id(void **state)
+{
+    struct desk *desk = *state;
+    EXPECT(OK, RESERVE_IDS, .id = 9);
+    expect_record(desk, 0, "{\"keytype\":\"NOOP\",\"subject\":\":.flotilla:1-9\",\"magic\":0}",
+                  "{\"maxId\":9}");
+    EXPECT(OK, RESERVE_IDS, .id = 4);
+    desk_check_replicas(desk, desk->log_count);
+    struct buf *snapshot = registry_snapshot_write(desk->table);
+    assert_true(registry_snapshot_restore(desk->table, snapshot->data, snapshot->length_bytes));
+    buf_release(snapshot);
+    REGISTER(OK, "a", desk_avro("1"));
+    assert_int_equal(desk->response.entries->id, 10);
+    EXPECT(OK, SET_MODE, .subject = S("b"), .setting = S("IMPORT"));
+    EXPECT(OK, REGISTER, .subject = S("b"), .schema = desk_avro("2"), .id = 9, .is_dry_run = true);
+    EXPECT(OK, REGISTER, .subject = S("b"), .schema = desk_avro("3"), .id = 9);
+    EXPECT(NOT_PERMITTED, REGISTER, .subject = S("c"), .schema = desk_avro("2"), .id = 9,
+           .is_dry_run = true);
+}
+
+/* Returns how many schemas of 100 KB the user can add to the subject of the same name. */
+static int fill_share(struct desk *desk, const char *user)
+{
+    char *text = memset(memory_allocate_zeroed(100001), *user, 100000);
+    int count = 0;
+    while (ASK(desk, REGISTER, .subject = S(user), .owner = S(user),
+               .schema = desk_avro(text + count)) == REGISTRY_OK) {
+        count++;
+    }
+    assert_int_equal(desk->response.code, REGISTRY_TOO_LARGE);
+    memory_free(text);
+    return count;
+}
+
+static void a_user_leaves_room_for_the_next(void **state)
+{
+    struct desk *desk = *state;
+    desk_free(desk);
+    desk_init(desk, 1600000);
+    EXPECT(OK, SET_LEVEL, .setting = S("NONE"));
+    assert_int_equal(fill_share(desk, "ann"), 8);
+    assert_int_equal(fill_share(desk, "bob"), 4);
+    EXPECT(TOO_LARGE, SET_LEVEL, .subject = S("new"), .owner = S("bob"), .setting = S("FULL"));
+    EXPECT(OK, DELETE_VERSION, .subject = S("bob"), .version = 1);
+    EXPECT(TOO_LARGE, REGISTER, .subject = S("new"), .owner = S("bob"), .schema = desk_avro("1"));
+    desk_check_replicas(desk, desk->log_count);
+    EXPECT(OK, DELETE_SUBJECT, .subject = S("bob"));
+    EXPECT(OK, DELETE_SUBJECT, .subject = S("bob"), .is_permanent = true);
+    assert_int_equal(fill_share(desk, "bob"), 4);
+}
+
+static void a_lower_level_stores_nothing_new(void **state)
+{
+    struct desk source;
+    struct desk *desk = &source;
+    desk_init(desk, SIZE_MAX);
+    EXPECT(OK, SET_LEVEL, .setting = S("NONE"), .normalize = S("true"), .policy = S("LENIENT"));
+    struct call_registry_request_content schema = desk_avro("1");
+    schema.metadata = desk_avro("{ }").text;
+    REGISTER(INVALID_SCHEMA, "a", schema);
+    schema.metadata = desk_avro("{\"sensitive\":[\"a\"]}").text;
+    REGISTER(OK, "a", schema);
+    EXPECT(OK, RESERVE_IDS, .id = 9);
+    EXPECT(OK, REGISTER, .subject = S("b"), .owner = S("ann"), .schema = desk_avro("2"));
+    desk_check_replicas(desk, desk->log_count);
+    desk = *state;
+    desk->version = 0;
+    EXPECT(NOT_PERMITTED, RESERVE_IDS, .id = 9);
+    for (int i = 0; i < 3; i++) {
+        EXPECT(NOT_PERMITTED, RESTORE, .records = &source.log[i], .records_count = 1);
+    }
+    EXPECT(OK, RESTORE, .records = &source.log[3], .records_count = 1);
+    struct buf *snapshot = registry_snapshot_write(desk->table);
+    assert_memory_equal(snapshot->data, "\0\0", 2);
+    buf_release(snapshot);
+    desk->version = REGISTRY_CALL_VERSION;
+    EXPECT(OK, RESTORE, .records = source.log, .records_count = 4);
+    desk_check_same(desk->table, source.table);
+    desk_free(&source);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -396,6 +479,9 @@ int main(void)
         TEST(listings_and_hard_deletions_come_in_pieces),
         TEST(a_full_table_takes_schemas_again_after_a_deletion),
         TEST(a_restore_repeats_and_takes_no_id_of_another_schema),
+        TEST(only_an_import_gives_a_reserved_id),
+        TEST(a_user_leaves_room_for_the_next),
+        TEST(a_lower_level_stores_nothing_new),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
