@@ -31,6 +31,8 @@
 #define DISMISSED_MAX 8 /* connections that libmicrohttpd has yet to close */
 #define MAINTENANCE_NS 100000000
 #define BODIES_BYTES_MAX ((size_t)64 << 20) /* of all requests of a port */
+#define UNSENT_BYTES_MAX ((size_t)64 << 20) /* beyond them, a port refuses huge pages */
+#define HUGE_PAGE_BYTES ((size_t)1 << 20)
 #define KEEP_ALIVE_NS 60000000000ull /* a certificate is checked only when a connection begins */
 #define CONSOLE_HEADER "X-Flotilla-Console"
 
@@ -54,6 +56,7 @@ struct http_port {
     struct http_clients *http_clients;
     int64_t connection_count;
     size_t bodies_bytes;
+    size_t unsent_bytes;
     pthread_t maintenance;
     _Atomic bool maintenance_runs;
 };
@@ -247,6 +250,8 @@ static enum gate_verdict ask_gate(const struct http_port *port, struct visit *vi
 
 /* The text of a response, until a client that may read slowly has it. */
 struct unsent_page {
+    struct http_port *port;
+    size_t length;
     char *text;
     struct limit_account memory;
 };
@@ -254,6 +259,7 @@ struct unsent_page {
 static void free_unsent(void *context)
 {
     struct unsent_page *unsent = context;
+    unsent->port->unsent_bytes -= unsent->length;
     limit_account_set(&unsent->memory, 0);
     free(unsent->text);
     memory_free(unsent);
@@ -261,14 +267,18 @@ static void free_unsent(void *context)
 
 /* Takes the page's text.  A large page becomes a refusal while others fill the memory for
  * responses. */
-static struct MHD_Response *make_response(const struct http_port *port, struct page *page)
+static struct MHD_Response *make_response(struct http_port *port, struct page *page)
 {
     struct unsent_page *unsent = memory_allocate_zeroed(sizeof *unsent);
     unsent->memory.limit = &port->setup.blank.broker->memory[MEMORY_HTTP_RESPONSES];
-    if (page->length > BUDGET_SMALL_BYTES && limit_account_is_full(&unsent->memory)) {
+    if ((page->length > BUDGET_SMALL_BYTES && limit_account_is_full(&unsent->memory)) ||
+        (page->length > HUGE_PAGE_BYTES && port->unsent_bytes >= UNSENT_BYTES_MAX)) {
         free(page->text);
         *page = port->setup.refuse(MHD_HTTP_SERVICE_UNAVAILABLE, port->setup.busy_text);
     }
+    unsent->port = port;
+    unsent->length = page->length;
+    port->unsent_bytes += page->length;
     unsent->text = page->text;
     page->text = NULL;
     limit_account_set(&unsent->memory, page->length);
@@ -280,7 +290,7 @@ static struct MHD_Response *make_response(const struct http_port *port, struct p
     return response;
 }
 
-static enum MHD_Result respond(const struct http_port *port, struct http_exchange *exchange)
+static enum MHD_Result respond(struct http_port *port, struct http_exchange *exchange)
 {
     const struct page_request *request = &exchange->work.request;
     struct page *page = &exchange->work.page;
@@ -311,14 +321,14 @@ static enum MHD_Result respond(const struct http_port *port, struct http_exchang
     return result;
 }
 
-static enum MHD_Result refuse(const struct http_port *port, struct http_exchange *exchange,
+static enum MHD_Result refuse(struct http_port *port, struct http_exchange *exchange,
                               unsigned int status, const char *text)
 {
     exchange->work.page = port->setup.refuse(status, text);
     return respond(port, exchange);
 }
 
-static enum MHD_Result refuse_as_busy(const struct http_port *port, struct http_exchange *exchange)
+static enum MHD_Result refuse_as_busy(struct http_port *port, struct http_exchange *exchange)
 {
     return refuse(port, exchange, MHD_HTTP_SERVICE_UNAVAILABLE, port->setup.busy_text);
 }

@@ -439,6 +439,27 @@ def test_a_connection_stays_open_and_the_cache_answers(api, subject, own):
     assert api.broker.metric("flotilla_registry_responses_total", 'result="refused"') > 0
 
 
+def test_slow_readers_share_a_budget(make_cluster):
+    api = Registry(make_cluster(size=1, tls=False, registry=True).start().brokers[1])
+    api.ok("PUT", "/mode", {"mode": "IMPORT"})
+    for version in range(1, 25):
+        api.register("large", "x" * 1_000_000, id=1, version=version)
+    readers = []
+    while not readers or readers[-1][1].status == 200:
+        assert len(readers) < 8
+        connection = api.connect()
+        connection.request("GET", "/schemas")
+        readers.append((connection, connection.getresponse()))
+        for _, response in readers[:-1]:
+            response.read(2 << 20)  # an idle connection would be closed
+    assert json.load(readers[-1][1])["error_code"] == 50301
+    assert api.send("GET", "/subjects")[0] == 200
+    for connection, response in readers:
+        response.close()
+        connection.close()
+    assert len(api.get("/schemas")) == 24
+
+
 def test_the_admin_port_serves_only_the_reads(api):
     api.register("a/b", NUMBER)
     assert api.broker.status("/v1/registry/subjects/a%2Fb/versions") == [1]

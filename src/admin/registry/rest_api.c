@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "base/trace.h"
 
+#include <stdlib.h>
 #include <strings.h>
 
 #define CONTENT_TYPE "application/vnd.schemaregistry.v1+json"
@@ -185,8 +186,12 @@ static struct page serve(const struct page_request *request, const char *target)
                          : NULL;
     json_decref(call.body);
     if (result == NULL) {
+        free(call.listing);
         ensure(call.failure.code >= MHD_HTTP_BAD_REQUEST);
         return make_error(call.failure.code, wire_string_from(call.failure.message));
+    }
+    if (call.listing != NULL) {
+        return (struct page){call.listing, call.listing_length, MHD_HTTP_OK, CONTENT_TYPE};
     }
     struct page page = make_page(MHD_HTTP_OK, result);
     if (request->method == PAGE_PUT || request->method == PAGE_DELETE) {

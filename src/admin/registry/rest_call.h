@@ -17,7 +17,9 @@ struct rest_call {
     const struct page_request *request;
     struct schema_source *source;
     struct rest_path path;
-    json_t *body; /* of a POST or PUT */
+    json_t *body;  /* of a POST or PUT */
+    char *listing; /* from malloc(); the text of the response in place of the handler's result */
+    size_t listing_length;
     struct schema_failure failure;
 };
 

@@ -5,6 +5,7 @@
 #include "admin/registry/rest_call.h"
 
 #include "admin/call/shard_query.h"
+#include "base/assert.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "broker/controller/advertised_controller.h"
@@ -25,8 +26,9 @@ typedef json_t *item_maker(struct rest_call *call,
 
 struct listing {
     item_maker *make;
-    json_t *items;
-    json_t *last; /* an equal item behind it is left out */
+    long long count;
+    size_t capacity; /* of the call's listing */
+    json_t *last;    /* an equal item behind it is left out */
     long long offset;
     long long limit; /* negative: none */
     size_t bytes;
@@ -34,11 +36,25 @@ struct listing {
     int32_t skipped_version;
 };
 
+/* Prints each item at once, so that a listing is in memory only as the text of its response. */
+static void append(struct rest_call *call, struct listing *listing, const char *text)
+{
+    size_t length = strlen(text);
+    if (call->listing_length + length >= listing->capacity) {
+        listing->capacity = 2 * (call->listing_length + length) + 1;
+        char *grown = realloc(call->listing, listing->capacity);
+        ensure(grown != NULL);
+        call->listing = grown;
+    }
+    memcpy(call->listing + call->listing_length, text, length + 1);
+    call->listing_length += length;
+}
+
 static enum rest_step add_item(struct rest_call *call,
                                const struct call_registry_response_entry *entry, void *context)
 {
     struct listing *listing = context;
-    if ((long long)json_array_size(listing->items) == listing->limit) {
+    if (listing->count == listing->limit) {
         return REST_DONE;
     }
     json_t *item = listing->make(call, entry);
@@ -46,7 +62,11 @@ static enum rest_step add_item(struct rest_call *call,
     if (is_new && listing->offset > 0) {
         listing->offset--;
     } else if (is_new) {
-        json_array_append(listing->items, item);
+        char *text = json_dumps(item, JSON_COMPACT | JSON_ENCODE_ANY);
+        ensure(text != NULL);
+        append(call, listing, listing->count++ > 0 ? "," : "[");
+        append(call, listing, text);
+        free(text);
         listing->bytes += ITEM_BYTES + wire_string_bytes(entry->subject) +
                           json_string_length(json_object_get(item, "schema"));
         listing->bytes += (size_t)entry->schema.metadata.length;
@@ -98,18 +118,14 @@ static json_t *list(struct rest_call *call, struct call_registry_request request
     const char *limit = page_parameter(call->request, "limit");
     struct listing listing = {
         .make = make,
-        .items = json_array(),
         .offset = offset != NULL ? strtoll(offset, NULL, 10) : 0,
         .limit = limit != NULL && *limit != '\0' ? strtoll(limit, NULL, 10) : -1,
     };
     bool is_whole =
         skip_texts(call, &request, &listing) && rest_walk(call, request, add_item, &listing);
     json_decref(listing.last);
-    if (!is_whole) {
-        json_decref(listing.items);
-        return NULL;
-    }
-    return listing.items;
+    append(call, &listing, listing.count > 0 ? "]" : "[]");
+    return is_whole ? json_null() : NULL;
 }
 
 static json_t *list_by_prefix(struct rest_call *call, struct call_registry_request request,
