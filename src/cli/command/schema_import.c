@@ -16,8 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ENTRY_BYTES 1200 /* more than a version or a reference takes in the target, beside texts   \
-                          */
+#define ENTRY_BYTES 1200 /* the most that the target needs beside the texts of an entry */
 
 /* A registry and what it holds. */
 struct side {
