@@ -548,7 +548,7 @@ def test_a_user_with_rights_on_some_topics_logs_in_and_sees_these(browser, guard
 
 @pytest.fixture(scope="module")
 def with_registry(make_cluster):
-    return make_cluster(size=1, tls=False, registry=True).start()
+    return make_cluster(size=1, tls=False, registry=True, console_open_changes=True).start()
 
 
 def test_messages_are_decoded_searched_and_linked_to_their_schema(browser, with_registry):
