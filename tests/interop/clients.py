@@ -180,7 +180,8 @@ TABLE = {
         "segmentio/kafka-go", "kafka_go", "github.com/segmentio/kafka-go", kinds=("client", "compaction", "secured"),
         cannot=dict.fromkeys(["oauthbearer", "foreign_token"], "the client has no OAUTHBEARER")),
     "registry-python": registry_client(
-        python_client("confluent-kafka (Python)", "registry_python", "confluent-kafka"), protoc=["--python_out=."]),
+        python_client("confluent-kafka (Python)", "registry_python", "confluent-kafka"),
+        protoc=["--python_out=.", "ledger.proto"]),
     "registry-javascript": registry_client(
         node_client("@confluentinc/schemaregistry", "registry_node", "@confluentinc/schemaregistry", NODE_24),
         NODE_24, "confluent.js", protoc=["--include_imports", "--descriptor_set_out=order.descriptors"]),
@@ -188,6 +189,10 @@ TABLE = {
         node_client("@kafkajs/confluent-schema-registry", "registry_node", "@kafkajs/confluent-schema-registry", NODE_24),
         NODE_24, "kafkajs.js"),
     "registry-go": registry_client(go_client("franz-go sr", "registry_go", "github.com/twmb/franz-go/pkg/sr")),
+    "registry-java": registry_client(
+        application("Confluent's Java client in Flink", "registry_java", "target/libraries",
+                    "flink-sql-avro-confluent-registry", ()),
+        *STREAMS_JAVA, "Conformance"),
 }
 
 

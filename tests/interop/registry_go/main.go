@@ -106,7 +106,20 @@ func guid() {
 	}
 }
 
+// A map entry counts in the message indexes only where the text writes it out.
+func exchangeNestedMessages() {
+	for index, name := range []string{"ledger", "ledger_written"} {
+		topic := prefix + "-" + name
+		start := must(header.AppendEncode(nil, protobuf.register(topic+"-value", name).ID, []int{0, index}))
+		tool("topic", "create", topic, "-p", "1")
+		tool("produce", topic, "--schema", topic+"-value", "--message", "Ledger.Paid", "-v", `{"paid":5}`)
+		equal(topic, tool("consume", topic, "--encoding", "hex", "-e"), hex.EncodeToString(start)+"0805")
+		equal(topic, tool("consume", topic, "--decode", "-e"), `{"paid":"5"}`)
+	}
+}
+
 func consume() {
+	exchangeNestedMessages()
 	for _, f := range formats {
 		topic := prefix + "-consume-" + f.extension
 		given := f.register(topic+"-value", "customer")

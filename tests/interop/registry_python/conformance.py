@@ -1,10 +1,13 @@
 """The serializers and the registry client of confluent-kafka: makes the REGISTRY_CHECKS of checks.py."""
+import datetime
+import decimal
 import functools
 import json
 import pathlib
 import subprocess
 import sys
 
+import ledger_pb2
 import order_pb2
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka import schema_registry as sr
@@ -135,7 +138,40 @@ def guid():
         expect_record(case, topic)
 
 
+def stored(topic):
+    return bytes.fromhex(tool("consume", topic, "--last", 1, "--encoding", "hex"))
+
+
+def exchange_nested_messages():
+    """The map in front of these messages counts in a descriptor and in Java's text, but not in the file."""
+    for name in ("Paid", "Refunded"):
+        kind, text = getattr(ledger_pb2.Ledger, name), f'{{"{name.lower()}":"5"}}'
+        topic = new_topic(f"nested-{name}")
+        context = SerializationContext(topic, MessageField.VALUE)
+        message = json_format.Parse(text, kind())
+        data = ProtobufSerializer(kind, client())(message, context)
+        tool("produce", topic, "--encoding", "hex", "-v", data.hex())
+        expect_equal(tool("consume", topic, "--decode", "-e").strip(), text, topic)
+        for file in ("ledger_written.proto", "ledger.proto"):
+            tool("schema", "register", f"{topic}-value", SCHEMAS / file)
+            tool("produce", topic, "--schema", f"{topic}-value", "--message", f"Ledger.{name}", "-v", text)
+            expect_equal(stored(topic)[:5] == data[:5], "written" in file, f"whether {file} shares the id")
+            expect_equal(ProtobufDeserializer(kind, None, client(1))(stored(topic), context), message, file)
+
+
+def exchange_logical_types():
+    topic = new_topic("logical")
+    text = '{"total":-12345678901234567890123.40,"day":"2024-02-29","at":"1969-07-20T20:17:40.000001Z"}'
+    value = {"total": decimal.Decimal("-12345678901234567890123.40"), "day": datetime.date(2024, 2, 29),
+             "at": datetime.datetime.fromisoformat("1969-07-20T20:17:40.000001+00:00")}
+    data = AvroSerializer(client(), (SCHEMAS / "bill.avsc").read_text())(value, SerializationContext(topic, MessageField.VALUE))
+    tool("produce", topic, "--schema", f"{topic}-value", "-v", text)
+    expect_equal((stored(topic), tool("consume", topic, "--readable", "-e").strip()), (data, text), topic)
+
+
 def consume():
+    exchange_nested_messages()
+    exchange_logical_types()
     for case in CASES:
         topic = new_topic(f"consume-{case['name']}")
         write(case, topic)
