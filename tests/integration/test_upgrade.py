@@ -278,7 +278,8 @@ def agree_on_founders(cluster):
         (cluster.brokers[number].directory / "meta").write_bytes(content + struct.pack(">I", crc32c(content)))
 
 
-def test_a_cluster_that_misses_a_founder_begins_at_the_first_level_and_says_so(make_cluster):
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_cluster_that_misses_a_founder_leaves_the_first_level_when_it_joins(make_cluster, restarts):
     cluster = make_cluster(tls=False)
     first, second, third = cluster.brokers.values()
     agree_on_founders(cluster)
@@ -286,8 +287,19 @@ def test_a_cluster_that_misses_a_founder_begins_at_the_first_level_and_says_so(m
     second.start()
     cluster.wait_until_ready()
     assert "begins at the lowest feature level, because broker 3 cannot be reached" in cluster.all_logs()
+    for broker in (first, second) if restarts else ():
+        broker.kill()
+        broker.start()
     third.start()
     cluster.wait_until_ready()
+    wait_for_level(cluster, NEWEST)
+
+
+def test_a_founded_cluster_keeps_the_first_level_and_advises_the_upgrade(make_cluster):
+    cluster = make_cluster(tls=False, founding_level=1).start()
+    for broker in cluster.brokers.values():
+        broker.extra["founding_level"] = 0
+        replace(broker, NEW)
     wait_for_level(cluster, 1)
     wait_for(lambda: status_advises_upgrade(cluster), "the advice to upgrade")
     upgrade(cluster)

@@ -28,35 +28,73 @@ static bool has_waited_for_founder(struct broker_shard *shard, uint32_t broker_i
         return false;
     }
     trace_warn("the new cluster begins at the lowest feature level, because broker %" PRIu32
-               " cannot be reached: run `flotilla cluster upgrade` when it is back",
+               " cannot be reached: the level rises when the last founder joins",
                broker_id);
     return true;
 }
 
-bool feature_levels_of_founders(struct broker_shard *shard, int16_t levels[CLUSTER_FEATURES])
+/* Lowers the levels to the offer of another broker.  Returns false when its offer is unknown. */
+static bool lower_to_offer(const struct broker_shard *shard, uint32_t broker_id,
+                           int16_t levels[CLUSTER_FEATURES])
+{
+    if (broker_id == shard->broker_id) {
+        return true;
+    }
+    const struct peer_profile *profile = peer_link_profile(shard->links, broker_id);
+    if (profile == NULL) {
+        memset(levels, 0, CLUSTER_FEATURES * sizeof levels[0]);
+        return false;
+    }
+    for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
+        if (profile->features[feature].founding_level < levels[feature]) {
+            levels[feature] = profile->features[feature].founding_level;
+        }
+    }
+    return true;
+}
+
+bool feature_levels_are_open(const struct broker_shard *shard, const struct cluster_broker *joiner)
+{
+    if (cluster_features_epoch(shard->metadata) > 0 ||
+        cluster_broker_find(shard->metadata, joiner->id) != NULL) {
+        return false;
+    }
+    const struct data_directory_founder *founders = NULL;
+    uint32_t count = founding_founders(shard->founding, &founders);
+    for (uint32_t i = 0; i < count; i++) {
+        if (founders[i].broker_id == joiner->id &&
+            uuid_equal(&founders[i].directory_id, &joiner->directory.id)) {
+            return true;
+        }
+    }
+    return cluster_broker_count(shard->metadata) == 0;
+}
+
+bool feature_levels_of_founders(struct broker_shard *shard, uint32_t joiner_id,
+                                int16_t levels[CLUSTER_FEATURES])
 {
     const struct data_directory_founder *founders = NULL;
     uint32_t count = founding_founders(shard->founding, &founders);
+    uint32_t missing_id = 0;
     struct peer_profile own;
     peer_profile_own(shard, &own);
     for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
         levels[feature] = own.features[feature].founding_level;
     }
     for (uint32_t i = 0; i < count; i++) {
-        uint32_t id = founders[i].broker_id;
-        const struct peer_profile *profile =
-            id == shard->broker_id ? &own : peer_link_profile(shard->links, id);
-        if (profile == NULL) {
-            memset(levels, 0, CLUSTER_FEATURES * sizeof levels[0]);
-            return has_waited_for_founder(shard, id);
-        }
-        for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
-            if (profile->features[feature].founding_level < levels[feature]) {
-                levels[feature] = profile->features[feature].founding_level;
-            }
+        if (!lower_to_offer(shard, founders[i].broker_id, levels)) {
+            missing_id = missing_id == joiner_id ? missing_id : founders[i].broker_id;
         }
     }
-    return true;
+    const struct cluster_broker *broker = NULL;
+    size_t position = 0;
+    while ((broker = cluster_broker_next(shard->metadata, &position)) != NULL) {
+        (void)lower_to_offer(shard, broker->id, levels);
+    }
+    /* The registration of a founder may be the last occasion, so it waits for that founder's offer.
+     */
+    return missing_id == 0 ||
+           (missing_id != joiner_id && has_waited_for_founder(shard, missing_id));
 }
 
 /* Appends nothing for a broker that is down: it may come back with any build. */

@@ -12,10 +12,16 @@
 
 struct broker_shard;
 
-/* Finds the levels of a new cluster: the highest that all founders offer.  A founder that cannot be
- * reached offers none.  Returns false while the controller leader still waits for such a founder.
+/* Returns true when this registration belongs to the founding of a cluster without levels: it is
+ * the first of all, or the first of a founder. */
+bool feature_levels_are_open(const struct broker_shard *shard, const struct cluster_broker *joiner);
+
+/* Finds the levels of a new cluster: the highest that all founders and registered brokers offer.  A
+ * broker that cannot be reached offers none.  Returns false while the controller leader still waits
+ * for such a founder.
  */
-bool feature_levels_of_founders(struct broker_shard *shard, int16_t levels[CLUSTER_FEATURES]);
+bool feature_levels_of_founders(struct broker_shard *shard, uint32_t joiner_id,
+                                int16_t levels[CLUSTER_FEATURES]);
 
 /* Returns the support of the registered brokers and founders that respond now.  The caller frees it
  * with memory_free(). */

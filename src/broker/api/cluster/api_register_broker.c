@@ -117,9 +117,8 @@ static void plan_step(struct metadata_write *write, uint32_t item, struct metada
                     "empty data directory");
         return;
     }
-    if (cluster_broker_count(shard->metadata) == 0 &&
-        cluster_features_epoch(shard->metadata) <= 0) {
-        if (!feature_levels_of_founders(shard, levels)) {
+    if (feature_levels_are_open(shard, &registration->broker)) {
+        if (!feature_levels_of_founders(shard, body->broker_id, levels)) {
             return; /* the broker asks again */
         }
         if (cluster_features_write_raise(shard->metadata, levels, &plan->record)) {
