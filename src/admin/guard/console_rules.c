@@ -10,6 +10,7 @@
 #include "admin/guard/console_rules.h"
 
 #include "broker/config/client_login.h"
+#include "broker/config/listener_rules.h"
 
 #include <string.h>
 #include <strings.h>
@@ -87,11 +88,29 @@ static bool comes_from_another_site(const struct sender *sender)
            strcasecmp(scheme_end + strlen("://"), sender->host) != 0;
 }
 
-static bool is_local(const struct sender *sender)
+static bool calls_localhost(const struct sender *sender)
 {
     char host[HOST_SIZE];
     read_host(sender->host, host);
-    return io_address_is_loopback(&sender->address) && names_loopback(host) && !sender->is_proxied;
+    return names_loopback(host) && !sender->is_proxied;
+}
+
+static bool is_local(const struct sender *sender)
+{
+    return io_address_is_loopback(&sender->address) && calls_localhost(sender);
+}
+
+/* Behind a published port, a browser at localhost comes from the gateway.  Its address does not
+ * matter where the operator has opened both the console and the clients' port to the network. */
+static bool is_open_to_network(const struct broker_config *config)
+{
+    for (size_t i = 0; i < config->client_listener_count; i++) {
+        if (config->allow_insecure && config->console_open_messages &&
+            !listener_host_is_loopback(config->listeners[i].host)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const char *console_refuses_messages(const struct broker_config *config,
@@ -150,7 +169,13 @@ static const char *refuses_anonymous_change(const struct broker_config *config,
         return "Changes need a login at the admin listener. On a broker for trials, set "
                "console_open_changes instead.";
     }
-    return is_local(sender) ? NULL : "Without a login, changes are taken only at localhost.";
+    if (!calls_localhost(sender)) {
+        return "Without a login, changes are taken only at localhost.";
+    }
+    return is_local(sender) || is_open_to_network(config)
+               ? NULL
+               : "Without a login, changes are taken only at localhost. Behind a published port of "
+                 "an open broker, set console_open_messages too.";
 }
 
 const char *console_refuses_change(const struct broker_config *config, const struct sender *sender,

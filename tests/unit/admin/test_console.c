@@ -150,6 +150,26 @@ static void a_trial_broker_takes_changes_only_at_localhost_and_only_if_unsecured
     assert_false(changes_from(&config, "127.0.0.1", local));
 }
 
+static void a_published_port_takes_changes_only_if_the_broker_is_open_to_the_network(void **state)
+{
+    (void)state;
+    char everywhere[] = "0.0.0.0";
+    char loopback[] = "127.0.0.1";
+    struct broker_config config = {.console_open_changes = true,
+                                   .allow_insecure = true,
+                                   .listeners = {{.host = everywhere}},
+                                   .client_listener_count = 1};
+    const struct sender local = {.host = "localhost:9644"};
+    assert_false(changes_from(&config, "192.0.2.1", local));
+    config.console_open_messages = true;
+    assert_true(changes_from(&config, "192.0.2.1", local));
+    assert_false(changes_from(&config, "192.0.2.1", (struct sender){.host = "rebound.test"}));
+    assert_false(changes_from(&config, "192.0.2.1",
+                              (struct sender){.host = local.host, .is_proxied = true}));
+    config.listeners[0].host = loopback;
+    assert_false(changes_from(&config, "192.0.2.1", local));
+}
+
 static bool causes_faults(const struct broker_config *config, struct sender sender)
 {
     sender.content_type = "application/json";
@@ -259,6 +279,7 @@ int main(void)
         cmocka_unit_test(open_messages_need_a_known_name_and_clients_without_a_login),
         cmocka_unit_test(a_trial_broker_takes_changes_only_at_localhost_and_only_if_unsecured),
         cmocka_unit_test(changes_come_only_from_the_own_page_or_from_no_browser),
+        cmocka_unit_test(a_published_port_takes_changes_only_if_the_broker_is_open_to_the_network),
         cmocka_unit_test(faults_need_an_administrator_unless_the_broker_is_open),
         cmocka_unit_test(a_transaction_is_aborted_from_its_first_offset_to_its_marker),
         cmocka_unit_test(a_spent_budget_skips_no_record_and_an_unreadable_batch_is_named),
