@@ -21,7 +21,7 @@ OTHER_COMMANDS = {
     "transaction": "list describe abort",
     "schema": "list get register check delete import",
     "mirror": "status",
-    "cluster": "status health config configure add decommission upgrade recover bundle balance drain undrain may-stop",
+    "cluster": "status health apis config configure add decommission upgrade recover bundle balance drain undrain may-stop",
     "backup": "list delete",
     "archive": "claim",
     "raft": "status",

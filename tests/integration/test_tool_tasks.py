@@ -397,3 +397,20 @@ def test_35_colours_and_columns(sh):
     plain = sh.terminal("NO_COLOR=1 flotilla group list")
     assert "\x1b" not in plain
     assert len({len(line) for line in plain.replace("日本語", "123456").splitlines()}) == 1
+
+
+def test_an_option_becomes_no_topic_when_the_name_is_missing(make_cluster):
+    cluster = make_cluster(size=1, tls=False).start()
+    for words in (["produce", "-zlz4", "-v", "order"], ["topic", "create", "-Pprod"]):
+        done = cluster.tool(*words, check=False)
+        assert done.returncode == 2 and "write -- before it" in done.stderr
+    assert cluster.tool("topic", "list", "-q").stdout == ""
+    cluster.tool("topic", "create", "-zlz4")
+    cluster.tool("produce", "-zlz4", "-v", "order")
+
+
+def test_every_broker_names_its_apis(shared_cluster):
+    brokers = json.loads(shared_cluster.tool("cluster", "apis", "-o", "json").stdout)["brokers"]
+    assert [broker["id"] for broker in brokers] == list(shared_cluster.brokers)
+    assert all((18, "api_versions") in [(api["key"], api["name"]) for api in broker["apis"]] for broker in brokers)
+    assert "  api 18  versions 0 to " in shared_cluster.tool("cluster", "apis").stdout

@@ -45,6 +45,7 @@ const struct tool_command *const command_table[] = {
     &command_mirror_promote,
     &command_cluster_status,
     &command_cluster_health,
+    &command_cluster_apis,
     &command_cluster_config,
     &command_cluster_configure,
     &command_cluster_add,

@@ -49,6 +49,7 @@ extern const struct tool_command command_mirror_verify;
 extern const struct tool_command command_mirror_promote;
 extern const struct tool_command command_cluster_status;
 extern const struct tool_command command_cluster_health;
+extern const struct tool_command command_cluster_apis;
 extern const struct tool_command command_cluster_config;
 extern const struct tool_command command_cluster_configure;
 extern const struct tool_command command_cluster_add;

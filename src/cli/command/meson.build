@@ -12,6 +12,7 @@ cli_command_sources = files(
   'certificate.c',
   'choice.c',
   'cluster_add.c',
+  'cluster_apis.c',
   'cluster_balance.c',
   'cluster_bundle.c',
   'cluster_config.c',

@@ -308,6 +308,7 @@ bool command_line_read(struct command_line *line, const struct tool_command *con
         if (read_words(&second, &other) && second.doubtful != NULL) {
             command_line_free(line);
             *line = other;
+            line->ambiguous_name = is_good && !first.has_odd_value ? second.doubtful : NULL;
             return true;
         }
         command_line_free(&other);

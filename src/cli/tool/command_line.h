@@ -16,6 +16,7 @@
 struct command_line {
     const struct tool_command *command; /* NULL: the words end before a command is complete */
     const char *group;                  /* the first word of the command, or NULL */
+    const char *ambiguous_name; /* also valid as options of a line that lacks its name; or NULL */
     bool asks_version;
     const char *shared[SHARED_COUNT];
     struct tool_argument *arguments;
