@@ -13,6 +13,8 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #define NAME_BYTES_MAX 128
 
@@ -92,6 +94,11 @@ static void read_environment(struct broker_config *config, struct config_faults 
 /* Takes an IPv4 address if the host has one, as Java does. */
 static bool resolve_host(const char *host, char *address, size_t size)
 {
+    if (*host == 0) {
+        int probe = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        snprintf(address, size, "::");
+        return probe >= 0 && close(probe) == 0;
+    }
     struct addrinfo *found = NULL;
     if (getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) != 0) {
         return false;

@@ -32,6 +32,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -80,6 +81,17 @@ static void block_signals(void)
     pthread_sigmask(SIG_BLOCK, &signals, NULL);
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);
+}
+
+/* Process 1 of a container inherits every orphan.  The kernel reaps them while SIGCHLD is ignored.
+ */
+static void reap_orphans(void)
+{
+    if (getpid() == 1) {
+        signal(SIGCHLD, SIG_IGN);
+        while (waitpid(-1, NULL, WNOHANG) > 0) {
+        }
+    }
 }
 
 /* Ends the process before Docker kills it, ten seconds after SIGTERM.  Unfinished writes were never
@@ -259,6 +271,7 @@ int main(int count, char **arguments)
     hash_install(secret);
     fill_standard_descriptors();
     block_signals();
+    reap_orphans();
     struct broker_config config;
     struct config_sources sources;
     struct config_faults faults = {0};

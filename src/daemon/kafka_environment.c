@@ -11,6 +11,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -61,14 +62,17 @@ static void set_key(struct reader *reader, const struct kafka_variable *origin, 
     }
 }
 
-static void ignore(struct reader *reader, const struct kafka_variable *variable)
+static void note_name(char *names, size_t size, const struct kafka_variable *variable)
 {
-    char *names = reader->notes->ignored;
-    size_t size = sizeof reader->notes->ignored;
     if (strstr(names, ", ...") == NULL &&
         !append(names, size - strlen(", ..."), "%s%s", *names != 0 ? ", " : "", variable->name)) {
         (void)append(names, size, ", ...");
     }
+}
+
+static void ignore(struct reader *reader, const struct kafka_variable *variable)
+{
+    note_name(reader->notes->ignored, sizeof reader->notes->ignored, variable);
 }
 
 /* ---- The broker and its cluster ---- */
@@ -213,7 +217,8 @@ static bool asks_for_security(const struct kafka_variable *variable)
     snprintf(dotted, sizeof dotted, ".%s.", variable->config);
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         if (strstr(dotted, words[i]) != NULL) {
-            return strcasecmp(variable->value, "PLAINTEXT") != 0;
+            return strcasecmp(variable->value, "PLAINTEXT") != 0 &&
+                   strcasecmp(variable->value, "false") != 0;
         }
     }
     return strstr(variable->value, "java.security.auth.login.config") != NULL; /* KAFKA_OPTS */
@@ -235,7 +240,57 @@ static void refuse_security(struct reader *reader)
     }
 }
 
+/* Returns the remedy for a variable that is more than tuning, or NULL. */
+static const char *remedy_for(const struct kafka_variable *variable)
+{
+    if (strcmp(variable->config, "delete.topic.enable") == 0 &&
+        strcasecmp(variable->value, "false") == 0) {
+        return "Flotilla has no such switch: remove it, and deny Delete with an ACL";
+    }
+    if (strstr(variable->config, ".class.name") != NULL ||
+        strcmp(variable->config, "config.providers") == 0) {
+        return "Flotilla loads no Java classes: remove it";
+    }
+    return NULL;
+}
+
+static void judge_the_rest(struct reader *reader)
+{
+    for (size_t i = 0; i < reader->variables.count; i++) {
+        const struct kafka_variable *variable = &reader->variables.items[i];
+        if (variable->is_taken) {
+            continue;
+        }
+        const char *remedy = remedy_for(variable);
+        if (remedy != NULL) {
+            config_faults_add(reader->faults, "%s: %s", variable->name, remedy);
+        } else {
+            ignore(reader, variable);
+        }
+    }
+}
+
 /* ---- Configs that Flotilla has under Kafka's names ---- */
+
+/* Kafka writes "no limit" as -1, or as the largest number of the config's type. */
+static void set_broker_config(struct reader *reader, const struct config_row *row,
+                              const struct kafka_variable *variable)
+{
+    char *end = NULL;
+    double number = strtod(variable->value, &end);
+    bool is_limit =
+        row->type == CONFIG_UINT && strstr(row->kafka_name, "max.") != NULL && *end == 0;
+    if (is_limit && strcmp(variable->value, "-1") == 0) {
+        ignore(reader, variable);
+    } else if (is_limit && number > (double)row->max) {
+        struct units_text highest;
+        snprintf(highest.text, sizeof highest.text, "%llu", (unsigned long long)row->max);
+        set_key(reader, variable, row->name, highest.text);
+        note_name(reader->notes->lowered, sizeof reader->notes->lowered, variable);
+    } else {
+        set_key(reader, variable, row->name, variable->value);
+    }
+}
 
 static void read_broker_configs(struct reader *reader)
 {
@@ -244,8 +299,7 @@ static void read_broker_configs(struct reader *reader)
         for (size_t j = 0; j < config_row_count() && !variable->is_taken; j++) {
             const struct config_row *row = config_row_at(j);
             if (*row->kafka_name != 0 && strcmp(row->kafka_name, variable->config) == 0) {
-                const struct kafka_variable *winner = take(reader, row->kafka_name);
-                set_key(reader, winner, row->name, winner->value);
+                set_broker_config(reader, row, take(reader, row->kafka_name));
             }
         }
     }
@@ -331,11 +385,7 @@ void kafka_environment_read(char *const *environment, kafka_host_resolver *resol
     refuse_security(&reader);
     read_broker_configs(&reader);
     read_topic_defaults(&reader);
-    for (size_t i = 0; i < reader.variables.count; i++) {
-        if (!reader.variables.items[i].is_taken) {
-            ignore(&reader, &reader.variables.items[i]);
-        }
-    }
+    judge_the_rest(&reader);
     kafka_variables_free(&reader.variables);
 }
 
@@ -343,6 +393,11 @@ void kafka_environment_warn(const struct kafka_environment_notes *notes)
 {
     if (*notes->ignored != 0) {
         trace_warn("These variables have no effect in Flotilla: %s", notes->ignored);
+    }
+    if (*notes->lowered != 0) {
+        trace_warn(
+            "These variables exceed the limits of Flotilla, which uses its highest values: %s",
+            notes->lowered);
     }
     if (notes->has_node_zero) {
         trace_warn("Flotilla has no broker 0, so that broker has the id %d", KAFKA_NODE_ZERO_ID);

@@ -4,8 +4,8 @@
  * config, for --kafka-environment.
  *
  * A config that Flotilla has under Kafka's name is set.  A config of security that is not
- * translated is a fault, so that no test of security passes against an open broker.  All others are
- * ignored.
+ * translated is a fault, so that no test of security passes against an open broker.  So is a rule
+ * that Flotilla would not enforce.  All others are ignored.
  *
  * Locality: main thread.
  */
@@ -20,6 +20,7 @@
 /* The subjects of warnings, kept until the log has started.  Zeroed: none. */
 struct kafka_environment_notes {
     char ignored[768]; /* names of variables, as far as they fit */
+    char lowered[512]; /* the same for limits above the range of their key */
     bool has_node_zero;
     bool expects_zookeeper;
 };

@@ -155,8 +155,12 @@ static bool fill_listener(const struct translation *translation, const char *ori
     if (is_for_controllers(translation, item->name)) {
         listener->purpose = LISTENER_FOR_BROKERS;
     }
+    char any[IO_ADDRESS_TEXT_SIZE];
+    bool has_ipv6 =
+        listener->purpose == LISTENER_FOR_CLIENTS && translation->resolve("", any, sizeof any);
     if (!set_key(translation, origin, listener, "name", item->name) ||
-        !set_address(translation, origin, listener, "address", address, "0.0.0.0") ||
+        !set_address(translation, origin, listener, "address", address,
+                     has_ipv6 ? "[::]" : "0.0.0.0") ||
         !resolve_name(translation, origin, listener, address)) {
         return false;
     }

@@ -14,7 +14,8 @@
 #include "broker/config/config_table.h"
 #include "daemon/kafka_variables.h"
 
-/* Writes the IP address of a host name.  Returns false when the name has none. */
+/* Writes the IP address of a host name.  The empty name stands for all addresses of IPv6 and IPv4.
+ * Returns false when the name has none. */
 typedef bool kafka_host_resolver(const char *host, char *address, size_t size);
 
 /* Takes the variables of the listeners.  If they name any, these replace kafka_listener, and set

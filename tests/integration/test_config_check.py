@@ -147,3 +147,25 @@ def test_kafkas_variables_start_a_broker_that_says_when_it_is_ready(tmp_path):
             broker.kill()
     assert broker.returncode == 0 and (tmp_path / "data/meta").exists()
     assert "no effect in Flotilla: KAFKA_HEAP_OPTS" in log and "has no broker 0" in log and "level=info" not in log
+
+
+def test_a_directory_of_kafka_is_refused_and_stays_untouched(tmp_path):
+    (tmp_path / "logs").mkdir()
+    (tmp_path / "logs/meta.properties").write_text("version=1\n")
+    assert "belongs to Kafka" in faults(tmp_path, "data_directory: logs")
+    start = subprocess.run([BUILD / "flotillad", "--config", "c.yaml", "--environment"], cwd=tmp_path, text=True, check=False,
+                           capture_output=True, timeout=PATIENCE_SECONDS, env=os.environ | FREE_PORTS)
+    assert start.returncode == 2 and "belongs to Kafka" in start.stderr
+    assert os.listdir(tmp_path / "logs") == ["meta.properties"]
+
+
+def test_only_a_key_that_is_set_is_said_to_have_no_effect(tmp_path):
+    listeners = "listeners: [{name: schemas, for: registry, address: '127.0.0.1:8081'}]\n"
+    assert "registry_listener" not in check(tmp_path, listeners).stderr
+    assert "registry_listener has no effect" in check(tmp_path, listeners + "registry_listener: 127.0.0.1:8082").stderr
+
+
+def test_a_gateway_needs_its_prefix(tmp_path):
+    assert check(tmp_path, "nat_gateway: 192.0.2.1/24").returncode == 0
+    for text in ("192.0.2.1", "192.0.2.1/33", "gateway/8"):
+        assert "nat_gateway" in faults(tmp_path, f"nat_gateway: {text}")

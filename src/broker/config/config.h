@@ -66,6 +66,7 @@ struct broker_config {
     uint16_t kafka_port;
     char *advertised_host; /* address for clients; default: kafka_host */
     uint16_t advertised_port;
+    char *nat_gateway;
     char *peer_host;
     uint16_t peer_port;
     char *peer_advertised_host;    /* address for the other brokers */

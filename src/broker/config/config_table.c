@@ -59,6 +59,10 @@ static const struct config_row rows[] = {
     ADVERTISED("kafka_advertised", advertised_host, advertised_port, "", "advertised.listeners",
                "Address that the broker gives to clients. Empty: kafka_listener. auto: the address "
                "by which each client came."),
+    TEXT("nat_gateway", nat_gateway, "", "",
+         "Gateway and prefix of a container's network, such as 172.17.0.1/16. A lone broker that "
+         "advertises loopback tells the other hosts of this network the address by which they "
+         "came."),
     ADDRESS("peer_listener", peer_host, peer_port, "127.0.0.1:19092", "",
             "Address on which the broker listens for the other brokers."),
     ADDRESS("peer_advertised", peer_advertised_host, peer_advertised_port, "", "",

@@ -7,6 +7,7 @@
 #include "broker/config/listener_rules.h"
 
 #include "base/assert.h"
+#include "base/units.h"
 #include "broker/config/config_value.h"
 #include "broker/config/listener_table.h"
 #include "io/stream.h"
@@ -196,7 +197,8 @@ static void share_address(struct broker_config *config, struct listener_config *
     }
     char value[IO_ADDRESS_TEXT_SIZE];
     const struct config_row *row = config_row_find(implied[listener->purpose].key);
-    if (strcmp(broker_config_format(config, row, value, sizeof value), row->default_text) != 0 &&
+    if (**host != 0 &&
+        strcmp(broker_config_format(config, row, value, sizeof value), row->default_text) != 0 &&
         (*port != listener->port || strcmp(*host, listener->host) != 0)) {
         config->displaced_key = row->name;
     }
@@ -342,8 +344,26 @@ static void check_tokens(const struct broker_config *config, const struct listen
     }
 }
 
+uint32_t listener_split_gateway(const char *text, char *host)
+{
+    struct io_address address;
+    int64_t bits = 0;
+    size_t length = strcspn(text, "/");
+    snprintf(host, IO_ADDRESS_TEXT_SIZE, "%.*s", (int)length, text);
+    bool is_valid = text[length] == '/' && io_address_parse(&address, host, 0) &&
+                    units_parse_number(text + length + 1, &bits) &&
+                    bits <= (address.family == 4 ? 32 : 128);
+    return is_valid ? (uint32_t)bits : 0;
+}
+
 void listener_rules_finish(struct broker_config *config, struct config_faults *faults)
 {
+    char gateway[IO_ADDRESS_TEXT_SIZE];
+    if (*config->nat_gateway != 0 && listener_split_gateway(config->nat_gateway, gateway) == 0) {
+        config_faults_add(
+            faults,
+            "nat_gateway: write an address and the length of its prefix, such as 172.17.0.1/16");
+    }
     add_implied(config, LISTENER_FOR_CLIENTS);
     add_implied(config, LISTENER_FOR_BROKERS);
     add_implied(config, LISTENER_FOR_ADMIN);

@@ -15,6 +15,9 @@ bool listener_host_is_loopback(const char *host);
 /* Returns true for an address that means "every address of this machine".  Other machines cannot
  * connect to it. */
 bool listener_host_is_wildcard(const char *host);
+/* Splits nat_gateway; host has IO_ADDRESS_TEXT_SIZE bytes.  Returns the length of the prefix in
+ * bits, or 0 when the text is not ADDRESS/BITS. */
+uint32_t listener_split_gateway(const char *text, char *host);
 
 /* Checks the last listener of the list, alone and against those before.  Call this for each added
  * listener.  Its faults begin with place ("file:line").  A listener that the list cannot hold is

@@ -58,17 +58,32 @@ bool listener_address_find(const struct request *request, const struct cluster_b
     return true;
 }
 
+/* Returns true for another container.  A client behind a published port comes from the gateway,
+ * from the broker's own address, or from another network. */
+static bool is_neighbour(const struct broker_config *config, const struct io_stream *stream)
+{
+    char gateway[IO_ADDRESS_TEXT_SIZE];
+    const struct io_address *peer = io_stream_peer_address(stream);
+    struct io_address local = io_stream_local_address(stream);
+    uint32_t prefix_bits = listener_split_gateway(config->nat_gateway, gateway);
+    uint32_t near = nearness(gateway, peer);
+    return near > prefix_bits && near <= 8 * sizeof peer->bytes &&
+           memcmp(local.bytes, peer->bytes, sizeof local.bytes) != 0;
+}
+
 /* In a cluster, a name may lead to several brokers, and the others cannot tell a loopback address
  * for this one.  A client that is told changing addresses for a broker connects again each time. */
 void listener_dialled_host(const struct broker_shard *shard, const struct listener_config *listener,
                            const struct io_stream *stream, char host[CLIENT_HOST_BYTES_MAX + 1])
 {
     host[0] = '\0';
-    if (!listener->is_advertised_auto) {
-        return;
-    }
     bool is_alone =
         shard->config->controller_count == 1 && cluster_broker_count(shard->metadata) <= 1;
+    if (!listener->is_advertised_auto && !(is_alone && *shard->config->nat_gateway != 0 &&
+                                           listener_host_is_loopback(listener->advertised_host) &&
+                                           is_neighbour(shard->config, stream))) {
+        return;
+    }
     const char *name = is_alone ? io_stream_server_name(stream) : NULL;
     struct io_address local = io_stream_local_address(stream);
     if (name != NULL) {

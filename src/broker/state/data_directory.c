@@ -289,11 +289,33 @@ static bool is_one_path(const char *path, char *error, size_t error_size)
     return false;
 }
 
+static bool has_file(const char *directory, const char *name)
+{
+    char path[PATH_BYTES_MAX];
+    return path_of(path, directory, name) && io_path_exists(path);
+}
+
+/* Kafka does not start beside foreign folders.  A broker that lives there already keeps its data.
+ */
+static bool is_free_of_kafka(const char *path, char *error, size_t error_size)
+{
+    if (!has_file(path, "meta.properties") || has_file(path, "meta") ||
+        has_file(path, COMMIT_CHECKPOINT_NAME)) {
+        return true;
+    }
+    snprintf(error, error_size,
+             "data_directory: %s has meta.properties, so it belongs to Kafka, whose files Flotilla "
+             "cannot read: use an empty directory, and copy the topics with `flotilla mirror`",
+             path);
+    return false;
+}
+
 bool data_directory_check(const struct broker_config *config, char *error, size_t error_size)
 {
     struct data_directory directory = {.path = config->data_directory};
     struct identity_files files;
     return is_one_path(directory.path, error, error_size) &&
+           is_free_of_kafka(directory.path, error, error_size) &&
            identity_read(&directory, &files, config, error, error_size);
 }
 
@@ -334,7 +356,8 @@ static bool prepare(struct data_directory *directory, const struct broker_config
                     char *error, size_t error_size)
 {
     char path[PATH_BYTES_MAX];
-    if (!is_one_path(config->data_directory, error, error_size)) {
+    if (!is_one_path(config->data_directory, error, error_size) ||
+        !is_free_of_kafka(config->data_directory, error, error_size)) {
         return false;
     }
     int result = io_directory_make(config->data_directory);

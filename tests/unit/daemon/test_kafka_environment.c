@@ -210,6 +210,21 @@ static void test_security_that_is_not_translated_refuses_the_start(void **state)
     REFUSE("uses SASL_SSL", KRAFT, "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:SASL_SSL");
 }
 
+static void test_only_tuning_passes_with_a_note(void **state)
+{
+    (void)state;
+    TRANSLATE("KAFKA_MAX_CONNECTIONS=2147483647", "KAFKA_QUEUED_MAX_REQUEST_BYTES=-1",
+              "KAFKA_SSL=false",
+              "KAFKA_LOG_CLEANER_IO_MAX_BYTES_PER_SECOND=1.7976931348623157E308");
+    assert_value("connections_max", "1000000");
+    assert_string_equal(notes.lowered,
+                        "KAFKA_MAX_CONNECTIONS, KAFKA_LOG_CLEANER_IO_MAX_BYTES_PER_SECOND");
+    assert_string_equal(notes.ignored, "KAFKA_QUEUED_MAX_REQUEST_BYTES, KAFKA_SSL");
+    REFUSE("default_partitions", "KAFKA_NUM_PARTITIONS=2147483647");
+    REFUSE("with an ACL", "KAFKA_DELETE_TOPIC_ENABLE=false");
+    REFUSE("no Java classes", "KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME=a.Policy");
+}
+
 static void test_a_fault_names_its_variable(void **state)
 {
     (void)state;
@@ -247,6 +262,7 @@ int main(void)
         cmocka_unit_test(test_the_finest_unit_of_retention_wins),
         cmocka_unit_test(test_other_variables_are_named_in_one_note),
         cmocka_unit_test(test_security_that_is_not_translated_refuses_the_start),
+        cmocka_unit_test(test_only_tuning_passes_with_a_note),
         cmocka_unit_test(test_a_fault_names_its_variable),
         cmocka_unit_test(test_a_cluster_that_cannot_form_is_refused),
     };
