@@ -45,6 +45,12 @@ def test_the_server_would_warn_of_a_pod_below_that_level(submit):
     assert "runAsNonRoot != true" in warnings
 
 
+def test_the_platform_may_assign_the_user(submit):
+    objects, warnings = submit(f"{TRIAL} --set platformAssignsUser=true")
+    assert not {"runAsUser", "runAsGroup", "fsGroup"} & set(objects["StatefulSet"]["spec"]["template"]["spec"]["securityContext"])
+    assert warnings == ""
+
+
 def test_values_reach_the_objects(submit):
     objects, _ = submit(f"{SECURED} -f every.json")
     config = objects["ConfigMap"]["data"]["flotilla.yaml"].splitlines()

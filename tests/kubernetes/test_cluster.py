@@ -69,6 +69,7 @@ def test_a_trial_grows_to_three_brokers_and_outlives_its_release(kubelet):
 def test_three_brokers_form_in_three_zones_and_demand_a_login(release):
     assert len({int(pod.pod["spec"]["nodeName"][-1]) % 3 for pod in release.pods()}) == 3
     assert "cluster kafka.flotilla" in release.tool("cluster status")
+    assert "already" in release.tool("cluster upgrade --dry-run")
     stranger = "env FLOTILLA_USER= FLOTILLA_PASSWORD_FILE= FLOTILLA_MECHANISM= flotilla topic list"
     assert "wants authentication" in release.run(f"! kubectl -n kafka exec client -- {stranger} 2>&1")
 

@@ -61,6 +61,9 @@ external:
   type: LoadBalancer
   annotations: {}
 
+# true leaves user, group and fsGroup of the pods to the platform, as OpenShift demands. Otherwise all are 9092.
+platformAssignsUser: false
+
 # false lets brokers share a node, whose loss can then stop the cluster.
 oneBrokerPerNode: true
 nodeSelector: {}

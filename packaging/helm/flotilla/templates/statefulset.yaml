@@ -35,9 +35,11 @@ spec:
       terminationGracePeriodSeconds: {{ $graceSeconds }}
       securityContext:
         runAsNonRoot: true
+        {{- if not .Values.platformAssignsUser }}
         runAsUser: 9092
         runAsGroup: 9092
         fsGroup: 9092
+        {{- end }}
         # Otherwise the kubelet changes every file of the volume at every start.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
