@@ -15,14 +15,29 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 USER_ID = 9092  # stays the same, so that the next image can use the volumes
-# Compose files for Kafka mount their volumes at the last two, and a new volume gets the owner of its folder.
-USER_FOLDERS = ("var/lib/flotilla", "var/lib/kafka/data", "bitnami/kafka")
-SCRIPTS = {
-    "usr/local/bin/flotilla-start": "flotilla-start", "usr/local/bin/flotilla-health": "flotilla-health",
-    "etc/kafka/docker/run": "kafka-run", "etc/confluent/docker/run": "kafka-run", "etc/confluent/docker/launch": "kafka-run",
-    # Testcontainers calls or edits these.  Flotilla has nothing to prepare.
+# Compose files for Kafka mount their volumes at these, and a new volume gets the owner of its folder.
+USER_FOLDERS = ("var/lib/flotilla", "var/lib/kafka", "var/lib/kafka/data", "bitnami/kafka", "bitnami/kafka/data", "kafka",
+                "kafka/data", "tmp/kafka-logs", "tmp/kraft-combined-logs")
+# Any user must be able to pass the others, on the way to a mount.
+CLOSED_FOLDERS = [name for name in USER_FOLDERS if f"{name}/data" not in USER_FOLDERS]
+# Set-ups and Testcontainers edit these.  The entry point runs them only if one is mounted.
+EDITED_SCRIPTS = {
+    "etc/confluent/docker/run": "confluent-run",
     **{f"etc/confluent/docker/{name}": "kafka-prepare" for name in ("bash-config", "configure", "ensure")},
 }
+# These belong to the user and to group 0, in which OpenShift runs a container under any user id.
+USER_PATHS = (*USER_FOLDERS, "etc/confluent/docker", *EDITED_SCRIPTS)
+SCRIPTS = {
+    "usr/local/bin/flotilla-start": "flotilla-start", "usr/local/bin/flotilla-health": "flotilla-health",
+    **{f"usr/share/flotilla/{name}": name for name in ("kafka-run", "kafka-tools", "start-configs", "start-volumes")},
+    **EDITED_SCRIPTS,
+}
+KAFKA_PLACES = ("usr/bin/kafka-{}", "usr/bin/kafka-{}.sh", "opt/kafka/bin/kafka-{}.sh", "opt/bitnami/kafka/bin/kafka-{}.sh")
+KAFKA_TOOLS = ("topics", "broker-api-versions", "cluster", "storage", "console-producer", "console-consumer")
+KAFKA_STARTS = ("etc/kafka/docker/run", "etc/confluent/docker/launch", "opt/bitnami/scripts/kafka/run.sh",
+                "usr/bin/start-kafka.sh", *(place.format("server-start") for place in KAFKA_PLACES))
+# These are copies, because a mount over a link would replace the link's target.
+SCRIPTS |= dict.fromkeys(KAFKA_STARTS, "kafka-run") | {"opt/bitnami/scripts/kafka/entrypoint.sh": "flotilla-start"}
 # Testcontainers starts its scripts with bash, and health checks in compose files call `nc -z`.
 DEBIAN_PROGRAMS = {"bash": "bash", "busybox": "busybox", "nc": "nc.traditional"}
 BUSYBOX_COMMANDS = """[ awk base64 basename cat chmod chown cmp cp cut date df dirname du echo env expr false find grep
@@ -37,6 +52,8 @@ LINKS = {
     "bin": "usr/bin", "lib": "usr/lib", "lib64": "usr/lib64", "etc/os-release": "../usr/lib/os-release",
     "usr/lib/ssl/certs": "/etc/ssl/certs", "usr/lib/ssl/cert.pem": "/etc/ssl/certs/ca-certificates.crt",
     **{f"usr/bin/{command}": "busybox" for command in BUSYBOX_COMMANDS},
+    **{place.format(tool): "/usr/share/flotilla/kafka-tools" for place in KAFKA_PLACES for tool in KAFKA_TOOLS},
+    "usr/local/bin/cub": "/usr/share/flotilla/kafka-tools",
 }
 
 
@@ -158,7 +175,8 @@ def assemble(folder: pathlib.Path, programs: pathlib.Path, config: pathlib.Path,
     image.place("tmp").chmod(0o1777)
     for name in USER_FOLDERS:
         image.place(name).mkdir()
-        image.place(name).chmod(0o750)
+    for name in USER_PATHS:
+        image.place(name).chmod(0o770 if name in CLOSED_FOLDERS else 0o775)
 
 
 def main() -> None:
@@ -169,8 +187,8 @@ def main() -> None:
     options = parser.parse_args()
     assemble(options.folder, options.programs, options.config, [pathlib.Path("/")],
              output_of("dpkg", "--print-architecture").strip())
-    for name in USER_FOLDERS:
-        os.chown(options.folder / name, USER_ID, USER_ID)
+    for name in USER_PATHS:
+        os.chown(options.folder / name, USER_ID, 0)
 
 
 if __name__ == "__main__":

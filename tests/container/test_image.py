@@ -6,7 +6,7 @@ import pytest
 
 from engine import ARCHIVE, ROOT, Container
 
-COMPRESSED_BYTES_MAX = 15_000_000
+COMPRESSED_BYTES_MAX = 16_000_000
 READY = "Flotilla is ready"
 OPEN = {"FLOTILLAD_ALLOW_INSECURE": "true"}
 CONFIG = "/etc/flotilla/flotilla.yaml"

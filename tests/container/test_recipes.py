@@ -13,7 +13,7 @@ import pytest
 from engine import ARCHITECTURE, ARCHIVE, PATIENCE_SECONDS, ROOT, wait_for
 
 ARM64_ARCHIVE = pathlib.Path(os.environ.get("FLOTILLA_IMAGE_ARM64", ROOT / "build-image/flotilla-arm64.tar"))
-LIST_FILES = "find /bitnami /etc/confluent /etc/flotilla /etc/kafka /tmp /usr /var | sort | xargs stat -c '%N %u %g %a'"
+LIST_FILES = "find /bitnami /etc/confluent /etc/flotilla /etc/kafka /kafka /opt /tmp /usr /var | sort | xargs stat -c '%N %u %g %a'"
 
 
 def test_the_containerfile_gives_the_same_image(engine, tmp_path):
@@ -25,7 +25,7 @@ def test_the_containerfile_gives_the_same_image(engine, tmp_path):
     ours, built = json.loads(engine.podman("image", "inspect", "flotilla", "recipe"))
     assert built["Config"] == ours["Config"] and built["Healthcheck"] == ours["Healthcheck"]
     files = [engine.podman("run", "--rm", image, "sh", "-c", LIST_FILES) for image in ("flotilla", "recipe")]
-    assert files[0] == files[1] and "/var/lib/flotilla 9092 9092" in files[0]
+    assert files[0] == files[1] and "/var/lib/flotilla 9092 0 770" in files[0]
 
 
 @pytest.mark.skipif(ARCHITECTURE == "arm64", reason="all other tests run this image here")
