@@ -69,6 +69,7 @@ def test_one_port_of_a_trial_serves_the_host_and_other_containers(engine):
 @pytest.mark.parametrize(("place", "text", "reason"), [
     ("/mnt/shared/config/server.properties", "# a\\\r\nlisteners : PLAINTEXT://:9092,\\\r\n  SASL_SSL\\://:9093", "uses SASL_SSL"),
     ("/bitnami/kafka/config/server.properties", "ssl.key.password=hidden", "KAFKA_SSL_KEY_PASSWORD"),
+    ("/mnt/shared/config/broker.properties", "listeners=SASL_SSL://:9093", "uses SASL_SSL"),
     ("/etc/kafka/server.properties", "\n$(hidden)=1", "line 2"),
     ("/etc/kafka/secrets/broker.jks", "", "broker.jks"),
     ("/docker-entrypoint-initdb.d/first.sh", "false", "first.sh has failed"),
@@ -95,6 +96,27 @@ def test_the_next_container_finds_the_records_in_the_volume(engine, place, first
     broker.exec("flotilla", "produce", "hello", input="kept")
     engine.podman("stop", broker.name)
     assert started(engine, f"--volume=data:{place}", variables=second).exec("flotilla", "consume", "hello", "-e") == "kept"
+
+
+@pytest.mark.parametrize("other", ["--tmpfs=/tmp", "--volume={}:/kafka:ro"])
+def test_a_mount_of_another_use_does_not_get_the_data(engine, tmp_path, other):
+    broker = started(engine, "--volume=data:/var/lib/flotilla", other.format(tmp_path), variables=configs(log_dirs="/tmp/kafka-logs"))
+    broker.exec("ls", "/var/lib/flotilla/meta")
+
+
+def test_an_own_config_keeps_its_directory_beside_an_empty_volume(engine, tmp_path):
+    own = mounts(tmp_path, {"/own.yaml": "data_directory: /var/lib/flotilla/own\n"})
+    broker = engine.start("--volume=data:/kafka", *own, command=["--config", "/own.yaml"])
+    broker.wait_until(lambda: READY in broker.logs(), "the start")
+    broker.exec("ls", "/var/lib/flotilla/own/meta")
+
+
+def test_a_node_on_loopback_creates_its_topics_and_hides_their_messages(engine):
+    broker = started(engine, "--publish=127.0.0.1:9644:9644", variables=configs(
+        node_id=1, listeners="PLAINTEXT://127.0.0.1:9092,CONTROLLER://:9093", advertised_listeners="PLAINTEXT://localhost:19000",
+        controller_listener_names="CONTROLLER", controller_quorum_voters="1@localhost:9093", create_topics="a:1:1"))
+    assert broker.exec("flotilla", "topic", "list", "-q") == "a"
+    assert engine.run("curl", "-so/dev/null", "-w%{http_code}", "http://127.0.0.1:9644/v1/records?topic=a") == "403"
 
 
 def test_two_containers_share_a_network_and_create_topics_behind_other_ports(engine):
@@ -134,7 +156,8 @@ def test_kafkas_scripts_do_their_jobs_or_fail(engine):
         "Topic: t\tPartitionCount: 2\tReplicationFactor: 1\tConfigs: retention.ms=999999",
         "\tTopic: t\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1"]
     for wrong in ("topics --create --topic t", "topics --delete", "topics --describe --topic u", "topics --list --zookeeper z",
-                  "console-consumer --topic t --property print.epoch=true", "storage format -t a --add-scram b"):
+                  "console-consumer --topic t --property print.epoch=true", "storage format -t a --add-scram b",
+                  r"topics --delete --topic \t", "topics --create --topic v --partitions="):
         assert call(wrong, status=1) == ""
     assert call("topics --list") == "t"
     call("topics --delete --topic t")
