@@ -44,6 +44,10 @@ enum schema_form {
      * not for a stored schema or a config.  A Java client that asks so leaves the map entries of
      * its Protobuf text out of the message indexes. */
     SCHEMA_NORMALIZED_BY_CLIENT,
+    /* Only for Protobuf: the texts that earlier releases stored, with map<,> in the place of each
+     * map entry.  The records of exactly such a text count the entries in their message indexes. */
+    SCHEMA_FORMER,
+    SCHEMA_FORMER_NORMALIZED,
 };
 
 struct schema_text {

@@ -1,11 +1,33 @@
-"""The broker loads Protobuf only for the registry, finds it after an installation, and works without it."""
+"""The broker loads Protobuf only for the registry, finds it after an installation, and works without it.
+Ids of earlier releases keep their meaning."""
+import base64
 import pathlib
 import shutil
 
+import pytest
 from cluster import BUILD, wait_for
 from registry_api import Registry, record
 
 PLUGIN = "flotillad-protobuf.so"
+HEAD = 'syntax = "proto3"; message M { int32 n = 2; '
+TAIL = " message Paid { int32 paid = 1; } message Refunded { int32 refunded = 1; } }"
+WITH_MAP = HEAD + "map<bool, bool> x = 1;" + TAIL
+WITH_ENTRY = HEAD + "repeated XEntry x = 1; message XEntry { option map_entry = true; bool key = 1; bool value = 2; }" + TAIL
+# Release fa1e512 stored this text for both.
+FORMER = """syntax = "proto3";
+
+message M {
+  int32 n = 2;
+  map<bool, bool> x = 1;
+  message Paid {
+    int32 paid = 1;
+  }
+  message Refunded {
+    int32 refunded = 1;
+  }
+}
+"""
+FORMER_NORMALIZED = FORMER.replace("  int32 n = 2;\n", "").replace("x = 1;\n", "x = 1;\n  int32 n = 2;\n")
 
 
 def register(broker, text, kind="PROTOBUF"):
@@ -45,3 +67,54 @@ def test_a_missing_plugin_costs_only_protobuf_and_an_installed_one_is_found(make
     assert (status, answer["error_code"]) == (422, 42209)
     assert register(broker, "message Unnamed { optional Missing m = 1; }")[1]["error_code"] == 42201
     assert not broker.log_has("[libprotobuf")
+
+
+def body(text, **more):
+    return {"schema": text, "schemaType": "PROTOBUF", **more}
+
+
+def store(registry, subject, text, number):
+    registry.ok("PUT", f"/mode/{subject}", {"mode": "IMPORT"})
+    registry.register(subject, **body(text, id=number, version=1))
+    registry.ok("PUT", f"/mode/{subject}", {"mode": "READWRITE"})
+
+
+def descriptor_of(registry, number):
+    return registry.get(f"/schemas/ids/{number}?format=serialized")["schema"]
+
+
+def counts_entry(registry, number):
+    descriptor = base64.b64decode(descriptor_of(registry, number))
+    return descriptor.rindex(b"XEntry") < descriptor.index(b"Paid")
+
+
+@pytest.mark.parametrize(("stored", "query"), [(FORMER, ""), (FORMER, "?normalize=true"), (FORMER_NORMALIZED, "?normalize=true")],
+                         ids=["plain", "respelled", "normalized"])
+def test_an_id_of_an_earlier_release_keeps_its_indexes_and_is_found(make_cluster, stored, query):
+    registry = Registry(make_cluster(size=1, tls=False, registry=True).start().brokers[1])
+    for subject in ("open", "frozen", "evolved", "referenced"):
+        store(registry, subject, stored, 1)
+    store(registry, "foreign", WITH_MAP, 2)
+    assert counts_entry(registry, 1)
+    assert not counts_entry(registry, 2)
+    descriptor = descriptor_of(registry, 1)
+    assert registry.code("POST", f"/subjects/foreign{query}", body(descriptor)) == 40403
+    assert registry.register("foreign", query=query, **body(WITH_MAP + " ")) == 2
+
+    registry.ok("PUT", "/mode/frozen", {"mode": "READONLY"})
+    registry.register("evolved", **body(WITH_MAP.replace("n = 2;", "n = 2; int32 more = 3;")))
+    registry.register("user", **body('syntax = "proto3"; import "m.proto"; message U { M m = 1; }',
+                                     references=[{"name": "m.proto", "subject": "referenced", "version": 1}]))
+    forms = {WITH_MAP: False, WITH_ENTRY: not query, descriptor: True}
+    for text in (*forms, stored):
+        assert registry.ok("POST", f"/subjects/open{query}", body(text))["id"] == 1
+        for subject in ("frozen", "evolved", "referenced"):
+            assert registry.register(subject, query=query, **body(text)) == 1, subject
+    for text, counts in forms.items():
+        number = registry.register("open", query=query, **body(text))
+        assert number != 1
+        assert counts_entry(registry, number) == counts
+        assert registry.ok("POST", f"/subjects/open{query}", body(text))["id"] == number
+    assert registry.get("/schemas/ids/1")["schema"] == stored
+    assert registry.ok("POST", "/subjects/open", body(stored))["id"] == 1
+    assert not counts_entry(registry, registry.register("fresh", **body(stored)))

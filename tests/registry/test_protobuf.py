@@ -113,8 +113,8 @@ def test_descriptors_of_protoc_print_as_their_texts_do_unless_they_count_differe
 def test_protoc_compiles_our_text_to_the_same_descriptor_and_we_serialize_it(ours, compiled, tmp_path):
     again = protoc(tmp_path, [response["plain"] for response in ours])[-FILES:]
     for response, original, printed in zip(ours, compiled[-FILES:], again, strict=True):
-        assert printed == original, response["plain"]
-        assert served(response, printed.name) == entries_last(printed)
+        assert printed == entries_last(original), response["plain"]
+        assert served(response, printed.name) == printed
     protoc(tmp_path, [response["normalized"] for response in ours])
 
 

@@ -245,6 +245,22 @@ static struct schema *resolve(struct schema *schema)
     return schema;
 }
 
+static bool prints_as(const struct schema *schema, enum schema_form form, struct wire_bytes text)
+{
+    struct schema_bytes printed = schema_print(schema, form);
+    bool is_same = printed.length == (size_t)text.length &&
+                   memcmp(printed.data, text.data, printed.length) == 0;
+    memory_free(printed.data);
+    return is_same;
+}
+
+/* Returns whether an earlier release printed the text, and runtimes count differently in it. */
+static bool is_former(const struct schema *stored, struct wire_bytes text)
+{
+    return schema_type_of(stored) == SCHEMA_PROTOBUF && prints_as(stored, SCHEMA_FORMER, text) &&
+           !prints_as(stored, SCHEMA_PLAIN, text);
+}
+
 static enum rest_step match_respelled(struct rest_call *call,
                                       const struct call_registry_response_entry *entry,
                                       void *context)
@@ -267,10 +283,10 @@ static enum rest_step match_respelled(struct rest_call *call,
     if (stored == NULL) {
         return REST_GO_ON;
     }
-    struct schema_bytes printed = schema_print(stored, candidate->form);
-    bool is_same = printed.length == candidate->printed.length &&
-                   memcmp(printed.data, candidate->printed.data, printed.length) == 0;
-    memory_free(printed.data);
+    bool wants_former =
+        candidate->form == SCHEMA_FORMER || candidate->form == SCHEMA_FORMER_NORMALIZED;
+    bool is_same = prints_as(stored, candidate->form, candidate->content.text) &&
+                   is_former(stored, entry->schema.text) == wants_former;
     schema_free(stored);
     if (is_same) {
         json_decref(search->found);
@@ -311,6 +327,13 @@ static json_t *find_as_sent(struct rest_call *call, const struct candidate *cand
 static json_t *find(struct rest_call *call, const struct candidate *candidate,
                     enum registry_filter filter)
 {
+    /* A former text names its own version, also when the subject has a renewed one. */
+    if (!rest_flag(call, "normalize") && is_former(candidate->schema, candidate->sent.text)) {
+        json_t *found = find_exactly(call, candidate->sent, filter);
+        if (found != NULL || call->failure.code != REGISTRY_UNKNOWN_SCHEMA) {
+            return found;
+        }
+    }
     struct search search = {candidate, find_exactly(call, candidate->content, filter)};
     if (search.found != NULL || call->failure.code != REGISTRY_UNKNOWN_SCHEMA) {
         return search.found;
@@ -332,6 +355,24 @@ static json_t *find(struct rest_call *call, const struct candidate *candidate,
     return counts_otherwise ? NULL : find_as_sent(call, candidate, filter);
 }
 
+/* Follows a failure of find(), and finds the version that an earlier release made of the schema. */
+static json_t *find_former(struct rest_call *call, const struct candidate *candidate,
+                           enum registry_filter filter)
+{
+    if (call->failure.code != REGISTRY_UNKNOWN_SCHEMA || candidate->schema == NULL ||
+        schema_type_of(candidate->schema) != SCHEMA_PROTOBUF) {
+        return NULL;
+    }
+    struct candidate former = *candidate;
+    former.form = candidate->form == SCHEMA_NORMALIZED ? SCHEMA_FORMER_NORMALIZED : SCHEMA_FORMER;
+    former.printed = schema_print(candidate->schema, former.form);
+    former.content.text = bytes_of(former.printed.data);
+    bool differs = strcmp(former.printed.data, candidate->printed.data) != 0;
+    json_t *found = differs ? find(call, &former, filter) : NULL;
+    memory_free(former.printed.data);
+    return found;
+}
+
 json_t *rest_look_up(struct rest_call *call)
 {
     struct candidate candidate;
@@ -340,6 +381,7 @@ json_t *rest_look_up(struct rest_call *call)
         version = parse_candidate(call, &candidate)
                       ? find(call, &candidate, rest_filter(call))
                       : find_as_sent(call, &candidate, rest_filter(call));
+        version = version != NULL ? version : find_former(call, &candidate, rest_filter(call));
     }
     candidate_free(&candidate);
     return version;
@@ -527,6 +569,58 @@ static struct call_registry_request registration_of(const struct rest_call *call
     return request;
 }
 
+/* Returns whether a new version for the schema of a former one would disturb other clients: it
+ * would displace another schema as the latest, or change the references that they look up. */
+static bool must_stay(struct rest_call *call, const struct candidate *candidate,
+                      const json_t *former)
+{
+    struct call_registry_request request = {.action = REGISTRY_LIST_REFERRERS,
+                                            .subject = wire_string_from(call->path.subject),
+                                            .version = member_number(former, "version")};
+    struct registry_answer answer;
+    bool stays = !rest_ask(call, &request, &answer) || answer.response.entries_count > 0;
+    registry_answer_free(&answer);
+    if (stays) {
+        return true;
+    }
+    request.action = REGISTRY_GET_VERSION;
+    request.version = REGISTRY_LATEST;
+    bool is_alike = rest_ask(call, &request, &answer) &&
+                    has_same_references(&answer.response.entries->schema, &candidate->content);
+    struct schema *latest = is_alike ? parse_entry(call, answer.response.entries) : NULL;
+    registry_answer_free(&answer);
+    if (latest == NULL) {
+        return true;
+    }
+    json_t *as_text = json_copy(call->body);
+    json_object_set_new(as_text, "schema", json_string(candidate->printed.data));
+    struct schema *own = schema_source_parse(call->source, as_text, &call->failure);
+    json_decref(as_text);
+    /* This form is the same for texts that only count differently. */
+    struct schema_bytes text = schema_print(latest, SCHEMA_NORMALIZED_BY_CLIENT);
+    stays = own == NULL || !prints_as(own, SCHEMA_NORMALIZED_BY_CLIENT, bytes_of(text.data));
+    memory_free(text.data);
+    schema_free(own);
+    schema_free(latest);
+    return stays;
+}
+
+/* Takes over a former version.  Returns a new one in which all runtimes count alike, or the former
+ * one when rights, the mode or a limit allow no other. */
+static json_t *renew(struct rest_call *call, const struct candidate *candidate, json_t *former)
+{
+    const struct call_registry_request request = registration_of(call);
+    if (request.id > 0 || request.version > 0 || must_stay(call, candidate, former)) {
+        return former;
+    }
+    json_t *version = add_version(call, candidate, request, false);
+    if (version == NULL && call->failure.code != REGISTRY_STALE) {
+        return former;
+    }
+    json_decref(former);
+    return version;
+}
+
 static json_t *register_candidate(struct rest_call *call, struct candidate *candidate)
 {
     const struct call_registry_request request = registration_of(call);
@@ -537,6 +631,12 @@ static json_t *register_candidate(struct rest_call *call, struct candidate *cand
     bool is_parsed = parse_candidate(call, candidate);
     json_t *found = is_parsed ? find(call, candidate, REGISTRY_LIVE)
                               : find_as_sent(call, candidate, REGISTRY_LIVE);
+    if (found == NULL) {
+        found = find_former(call, candidate, REGISTRY_LIVE);
+        if (found != NULL && satisfies(found, &request)) {
+            return renew(call, candidate, found);
+        }
+    }
     if (found != NULL ? satisfies(found, &request) : !is_unknown(call)) {
         return found;
     }

@@ -47,14 +47,16 @@ static void *parse(schema_text text, const schema_text *references, size_t count
     std::unique_ptr<protobuf_schema> schema;
     bool is_parsed = attempt(error, [&] {
         schema = protobuf_build(text, references, count);
-        std::string printed = protobuf_print_text(*schema, SCHEMA_PLAIN);
-        bool was_text = schema->was_text;
-        if (printed != std::string_view(text.text, text.length)) {
-            schema = protobuf_build({nullptr, printed.data(), printed.size()}, references, count);
-            printed = protobuf_print_text(*schema, SCHEMA_PLAIN);
+        std::string printed = protobuf_print_in_place(*schema);
+        if (printed == std::string_view(text.text, text.length)) {
+            schema->is_former = !schema->hidden_entries.empty() &&
+                                printed == protobuf_print_text(*schema, SCHEMA_FORMER);
+            return;
         }
+        bool was_text = schema->was_text;
+        schema = protobuf_build({nullptr, printed.data(), printed.size()}, references, count);
         schema->was_text = was_text;
-        schema->plain_text = std::move(printed);
+        protobuf_print_in_place(*schema); /* refuses now what print() must not */
     });
     return is_parsed ? schema.release() : nullptr;
 }
@@ -68,10 +70,8 @@ static void release(void *parsed) noexcept
 static schema_bytes print(const void *parsed, schema_form form) noexcept
 {
     const protobuf_schema &schema = schema_of(parsed);
-    bool is_sorted = form == SCHEMA_NORMALIZED || form == SCHEMA_NORMALIZED_BY_CLIENT;
     return bytes_of(form == SCHEMA_SERIALIZED ? protobuf_print_base64(schema)
-                    : is_sorted               ? protobuf_print_text(schema, form)
-                                              : schema.plain_text);
+                                              : protobuf_print_text(schema, form));
 }
 
 static void reads(const void *reader, const void *writer, schema_reasons *reasons) noexcept

@@ -7,7 +7,8 @@
  * changes the message indexes by which records name their types.
  *
  * A map entry that counts in these indexes is written out if a message follows it.  Any other
- * becomes map<,>, so texts differ where they count differently.
+ * becomes map<,> behind the nested messages.  So every runtime counts alike in a printed text, and
+ * one with map<,> in front of a message comes from an earlier release.
  */
 #include "schema/protobuf/protobuf.h"
 
@@ -21,6 +22,7 @@ struct printer {
     const protobuf_schema &schema;
     bool normalized;
     bool folds_all_maps;
+    bool keeps_places; /* of messages behind map<,> */
     std::string text = "";
     std::string indent = "";
     size_t cost = 0;
@@ -199,7 +201,7 @@ std::string protobuf_type_name(const pb::FieldDescriptor *field)
 static bool is_folded(const printer &out, const pb::Descriptor *type)
 {
     bool is_entry = type->options().map_entry();
-    if (!is_entry || out.folds_all_maps || !out.schema.counts(type)) {
+    if (!is_entry || out.folds_all_maps || out.schema.is_hidden(type)) {
         return is_entry;
     }
     const pb::Descriptor *outer = type->containing_type();
@@ -344,12 +346,16 @@ static void print_message(printer &out, const pb::Descriptor *message)
     out.open("message " + message->name());
     print_options(out, message->options(), message->full_name());
     print_reserved(out, message, 1, pb::FieldDescriptor::kMaxNumber);
-    /* A map defines a nested message where it stands, so the others are printed around the maps. */
+    /* A map defines a nested message where it stands. */
     int next = 0;
     int nested_count = message->nested_type_count();
     auto print_nested_up_to_map = [&] {
-        for (; next < nested_count && !is_folded(out, message->nested_type(next)); next++) {
-            print_message(out, message->nested_type(next));
+        for (; next < nested_count; next++) {
+            if (!is_folded(out, message->nested_type(next))) {
+                print_message(out, message->nested_type(next));
+            } else if (out.keeps_places) {
+                break;
+            }
         }
     };
     std::vector<bool> is_printed(message->oneof_decl_count());
@@ -392,11 +398,9 @@ static void print_service(printer &out, const pb::ServiceDescriptor *service)
     out.close();
 }
 
-std::string protobuf_print_text(const protobuf_schema &schema, schema_form form)
+static std::string print_file(printer out)
 {
-    const pb::FileDescriptor *file = schema.file;
-    bool normalized = form != SCHEMA_PLAIN;
-    printer out = {schema, normalized, form == SCHEMA_NORMALIZED_BY_CLIENT && schema.was_text};
+    const pb::FileDescriptor *file = out.schema.file;
     out.line("syntax = " + quote(pb::FileDescriptor::SyntaxName(file->syntax())) + ";");
     if (!file->package().empty()) {
         out.line("package " + file->package() + ";");
@@ -409,7 +413,7 @@ std::string protobuf_print_text(const protobuf_schema &schema, schema_form form)
         }
         imports.push_back((is_public ? "public " : "") + quote(file->dependency(i)->name()));
     }
-    if (normalized) {
+    if (out.normalized) {
         std::sort(imports.begin(), imports.end());
     }
     for (const std::string &name : imports) {
@@ -426,6 +430,19 @@ std::string protobuf_print_text(const protobuf_schema &schema, schema_form form)
     return out.text;
 }
 
+std::string protobuf_print_text(const protobuf_schema &schema, schema_form form)
+{
+    bool is_former = form == SCHEMA_FORMER || form == SCHEMA_FORMER_NORMALIZED;
+    bool by_client = form == SCHEMA_NORMALIZED_BY_CLIENT;
+    bool normalized = by_client || form == SCHEMA_NORMALIZED || form == SCHEMA_FORMER_NORMALIZED;
+    return print_file({schema, normalized, is_former || (by_client && schema.was_text), is_former});
+}
+
+std::string protobuf_print_in_place(const protobuf_schema &schema)
+{
+    return print_file({schema, false, false, true});
+}
+
 std::string protobuf_print_base64(const protobuf_schema &schema)
 {
     pb::FileDescriptorProto file;
@@ -436,7 +453,8 @@ std::string protobuf_print_base64(const protobuf_schema &schema)
         if (auto *message = dynamic_cast<pb::DescriptorProto *>(&part)) {
             auto &nested = *message->mutable_nested_type();
             std::stable_partition(nested.pointer_begin(), nested.pointer_end(), [&](auto *inner) {
-                return schema.hidden_entries.count(name + "." + inner->name()) == 0;
+                return schema.is_former ||
+                       schema.hidden_entries.count(name + "." + inner->name()) == 0;
             });
         }
     });

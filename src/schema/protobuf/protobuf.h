@@ -39,12 +39,16 @@ struct protobuf_schema {
     bool defines_google_types = false;    /* in a user's file */
     std::set<std::string> hidden_entries; /* the messages that map<,> defines, by full name */
     bool was_text = false;                /* not a descriptor */
-    std::string plain_text;
+    bool is_former = false;               /* the text was its own SCHEMA_FORMER */
 
-    /* Message indexes count the messages that a text or a descriptor has written out. */
+    bool is_hidden(const pb::Descriptor *type) const
+    {
+        return type->options().map_entry() && hidden_entries.count(type->full_name()) != 0;
+    }
+    /* Returns whether message indexes count this message. */
     bool counts(const pb::Descriptor *type) const
     {
-        return !type->options().map_entry() || hidden_entries.count(type->full_name()) == 0;
+        return is_former || !is_hidden(type);
     }
 };
 
@@ -117,6 +121,8 @@ std::unique_ptr<protobuf_schema> protobuf_build(schema_text text, const schema_t
 std::string protobuf_builtin_text(const std::string &name);
 
 std::string protobuf_print_text(const protobuf_schema &schema, schema_form form);
+/* Prints as SCHEMA_PLAIN does, but moves no message in front of a map. */
+std::string protobuf_print_in_place(const protobuf_schema &schema);
 std::string protobuf_print_base64(const protobuf_schema &schema);
 /* Returns the type as the text has it: int32, .shop.Order, map<string, int32>. */
 std::string protobuf_type_name(const pb::FieldDescriptor *field);

@@ -176,8 +176,17 @@ static void test_messages_keep_their_indexes_among_maps(void **state)
                               "  message A {\n  }\n"
                               "}\n"
                               "\nmessage Y {\n}\n";
-    assert_form(text, SCHEMA_PLAIN, text);
-    assert_form(text, SCHEMA_NORMALIZED, text);
+    const char *moved = PROTO3 "\nmessage Z {\n"
+                               "  message B {\n  }\n"
+                               "  message A {\n  }\n"
+                               "  map<string, .Z.A> m = 1;\n"
+                               "}\n"
+                               "\nmessage Y {\n}\n";
+    assert_form(text, SCHEMA_FORMER, text);
+    assert_form(text, SCHEMA_FORMER_NORMALIZED, text);
+    assert_form(text, SCHEMA_PLAIN, moved);
+    assert_form(text, SCHEMA_NORMALIZED, moved);
+    assert_prints(moved, moved);
     /* Confluent's registry prints a map in this way. */
     assert_prints(PROTO3 "message M { repeated XEntry x = 1; message XEntry {"
                          "option map_entry = true; string key = 1; int32 value = 2; } }",
@@ -612,6 +621,22 @@ static void test_an_index_names_one_message_in_every_form(void **state)
     }
 }
 
+static void test_a_text_of_an_earlier_release_counts_its_maps(void **state)
+{
+    (void)state;
+    struct schema *schema = parse(PROTO3 "\nmessage M {\n  map<bool, bool> x = 1;\n"
+                                         "  message A {\n    bool a = 1;\n  }\n"
+                                         "  message B {\n  }\n}\n",
+                                  NULL);
+    char *descriptor = schema_print(schema, SCHEMA_SERIALIZED).data;
+    struct schema *served = parse(descriptor, NULL);
+    assert_record(schema, "M.A", "{\"a\":true}", BYTES("\4\0\2\10\1"));
+    assert_record(served, "M.A", "{\"a\":true}", BYTES("\4\0\2\10\1"));
+    schema_free(served);
+    memory_free(descriptor);
+    schema_free(schema);
+}
+
 static void test_wrong_records_are_refused(void **state)
 {
     (void)state;
@@ -706,6 +731,7 @@ int main(void)
     schema_format_install(SCHEMA_PROTOBUF, &schema_protobuf_format);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_index_names_one_message_in_every_form),
+        cmocka_unit_test(test_a_text_of_an_earlier_release_counts_its_maps),
         cmocka_unit_test(test_the_printed_text_is_fixed),
         cmocka_unit_test(test_messages_keep_their_indexes_among_maps),
         cmocka_unit_test(test_normalizing_sorts_all_but_messages_and_the_default_value),
