@@ -113,7 +113,7 @@ static bool decode_bytes(struct decoder *decoder, const struct avro_type *type, 
         }
     }
     if (type->logical.meaning != AVRO_DECIMAL ||
-        !avro_looks_like_number((const char *)bytes, length)) {
+        !avro_looks_like_text((const char *)bytes, length)) {
         decoder->next = bytes;
         return decode_text(decoder, length, false);
     }

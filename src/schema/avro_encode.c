@@ -92,14 +92,14 @@ static const char *string_of(const struct encoder *encoder, const json_t *value,
                                                    : NULL;
 }
 
-/* Lists the strings that consist of the escapes U+0020 to U+003F. */
+/* Lists the strings that consist of the escapes U+0020 to U+007F. */
 static json_t *find_escaped(const char *json, size_t length)
 {
     json_t *found = json_object();
     for (size_t start = 0; start < length; start++) {
         size_t end = start + 1;
         while (json[start] == '"' && end + 6 < length && memcmp(json + end, "\\u00", 4) == 0 &&
-               (json[end + 4] == '2' || json[end + 4] == '3')) {
+               json[end + 4] >= '2' && json[end + 4] <= '7') {
             end += 6;
         }
         if (end > start + 1 && json[end] == '"') {
@@ -149,10 +149,11 @@ static bool put_bytes(struct encoder *encoder, const struct avro_type *type, con
     size_t length;
     const char *text = string_of(encoder, value, &length);
     const char *number = number_of(encoder, value);
-    if (meaning == AVRO_DECIMAL && text != NULL && avro_looks_like_number(text, length) &&
+    if (meaning == AVRO_DECIMAL && text != NULL && avro_looks_like_text(text, length) &&
         json_object_get(encoder->escaped, text) == NULL) {
-        if (avro_decimal_fits(type, (const uint8_t *)text, length)) {
-            return false; /* the text could mean two amounts */
+        if (!avro_looks_like_number(text, length) ||
+            avro_decimal_fits(type, (const uint8_t *)text, length)) {
+            return false; /* the text means no amount, or could mean two */
         }
         number = text;
     }

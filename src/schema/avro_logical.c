@@ -81,6 +81,18 @@ static bool take_shape(const char **text, const char *shape)
 
 /* ---- Decimals and UUIDs ---- */
 
+bool avro_looks_like_text(const char *text, size_t length)
+{
+    bool has_digit = false;
+    for (size_t i = 0; i < length; i++) {
+        if (text[i] < ' ' || text[i] > '~') {
+            return false;
+        }
+        has_digit |= text[i] >= '0' && text[i] <= '9';
+    }
+    return has_digit || length > 2;
+}
+
 bool avro_looks_like_number(const char *text, size_t length)
 {
     size_t digits = 0;

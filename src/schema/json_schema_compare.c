@@ -23,6 +23,7 @@
 struct facts {
     unsigned types;
     unsigned count;
+    bool is_described;   /* of a property: the writer lists its name */
     const json_t *value; /* the one value of this case, or NULL */
     const struct node *nodes[FACTS_MAX];
     const struct rule *choices[FACTS_MAX]; /* the anyOf or oneOf whose branch the node is */
@@ -205,7 +206,9 @@ static struct facts facts_of_property(struct proof *proof, const struct facts *o
         const struct node *node = object->nodes[i];
         const struct rule *patterns = node_rule(node, RULE_PATTERN_PROPERTIES);
         const struct node *other = only_child(node, RULE_OTHER_PROPERTIES);
-        add_fact(proof, &facts, rule_child(node_rule(node, RULE_PROPERTIES), name), NULL);
+        const struct node *described = rule_child(node_rule(node, RULE_PROPERTIES), name);
+        facts.is_described |= described != NULL;
+        add_fact(proof, &facts, described, NULL);
         for (size_t j = 0; patterns != NULL && j < patterns->count && proof->walk.steps >= 0; j++) {
             if (walk_matches(&proof->walk, patterns->children[j].name, name, strlen(name)) ==
                 VERDICT_YES) {
@@ -388,7 +391,7 @@ static bool accepts_part(struct proof *proof, const struct node *reader, struct 
 {
     bool is_any = facts.count == 0 || (facts.count == 1 && facts.nodes[0]->rules == NULL);
     if (proof->is_lenient && name != NULL &&
-        (reader->types == 0 || (is_any && facts.types == TYPE_ANY))) {
+        (reader->types == 0 || (is_any && facts.types == TYPE_ANY && !facts.is_described))) {
         return walk_spend(&proof->walk, 1);
     }
     uintptr_t key[FACTS_MAX + 3] = {(uintptr_t)reader, facts.types, facts.count};

@@ -113,6 +113,44 @@ static void translate_pattern(struct schema_output *output, const char *pattern)
     }
 }
 
+/* Writes out \s and \S, because RE2 knows only the white space of ASCII.  Each list has a class at
+ * both ends, so that a hyphen beside it makes no range. */
+static void translate_with_spaces(struct schema_output *output, const char *pattern)
+{
+    static const char spaces[] = "\\s\\v\\xa0\u1680\u2000-\u200a\u2028\u2029"
+                                 "\u202f\u205f\u3000\ufeff\\s";
+    static const char others[] = "\\d\\x00-\\x08\\x0e-\\x1f!-\\x9f\\xa1-\u167f\u1681-\u1fff"
+                                 "\u200b-\u2027\\x{202a}-\\x{202e}\u2030-\u205e"
+                                 "\u2060-\u2fff\u3001-\ufefe\uff00-\\x{10ffff}\\d";
+    struct schema_output wide = {0};
+    bool in_class = false;
+    schema_output_text(&wide, "");
+    for (size_t length; *pattern != '\0'; pattern += length) {
+        length = pattern[0] == '\\' && pattern[1] != '\0' ? 2 : 1;
+        if (length == 2 && (pattern[1] == 's' || pattern[1] == 'S')) {
+            schema_output_text(&wide, in_class ? "" : "[");
+            schema_output_text(&wide, pattern[1] == 's' ? spaces : others);
+            schema_output_text(&wide, in_class ? "" : "]");
+        } else {
+            schema_output_add(&wide, pattern, length);
+        }
+        in_class = in_class ? *pattern != ']' : *pattern == '[';
+    }
+    translate_pattern(output, wide.bytes.data);
+    memory_free(wide.bytes.data);
+}
+
+/* Looks for the first bytes of the white space that RE2 lacks. */
+static bool may_have_wide_space(const char *text, size_t length)
+{
+    bool has = false;
+    for (size_t i = 0; !has && i < length; i++) {
+        uint8_t byte = (uint8_t)text[i];
+        has = byte == '\v' || byte == 0xc2 || (byte >= 0xe1 && byte <= 0xe3) || byte == 0xef;
+    }
+    return has;
+}
+
 enum verdict walk_matches(struct walk *walk, const char *pattern, const char *text, size_t length)
 {
     size_t bytes = strlen(pattern);
@@ -123,13 +161,19 @@ enum verdict walk_matches(struct walk *walk, const char *pattern, const char *te
         walk->pattern_bytes > (size_t)PATTERNS_KEPT * PATTERN_MEMORY_BYTES_MAX) {
         walk_end(walk);
     }
+    /* Only texts that need it get the larger program.  Its key includes the final 0. */
+    bool is_wide = bytes <= PATTERN_BYTES_MAX &&
+                   (strstr(pattern, "\\s") != NULL || strstr(pattern, "\\S") != NULL) &&
+                   walk_spend(walk, length / PATTERN_BYTES_PER_STEP) &&
+                   may_have_wide_space(text, length);
+    bytes += is_wide;
     struct pattern *compiled = map_get_bytes(&walk->patterns, pattern, bytes);
     if (compiled == NULL && map_get_bytes(&walk->refused_patterns, pattern, bytes) == NULL &&
         walk_spend(walk, PATTERN_COMPILE_STEPS + bytes)) {
         struct schema_output search = {0};
         const char *problem;
         schema_output_text(&search, "(?s:.*)(?:");
-        translate_pattern(&search, pattern);
+        (is_wide ? translate_with_spaces : translate_pattern)(&search, pattern);
         schema_output_text(&search, ")(?s:.*)");
         compiled =
             pattern_compile(search.bytes.data, search.bytes.length, PATTERN_FOR_UTF8, &problem);

@@ -23,6 +23,7 @@
 #define LIST(type) RECORD("L", FIELD("v", type) "," FIELD("next", "[`null`,`L`]"))
 #define LOGICAL(type, name) "{`type`:`" type "`,`logicalType`:`" name "`}"
 #define DECIMAL "{`type`:`bytes`,`logicalType`:`decimal`,`precision`:6,`scale`:2}"
+#define LARGE_DECIMAL "{`type`:`bytes`,`logicalType`:`decimal`,`precision`:18,`scale`:2}"
 #define BYTES(text) text, sizeof(text) - 1
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
@@ -316,6 +317,8 @@ static void logical_types_come_back_from_both_forms(void **state)
     static const struct record_case cases[] = {
         {DECIMAL, "0.00", BYTES("\0")},
         {DECIMAL, "0.53", BYTES("5")},
+        {DECIMAL, "317.97", BYTES("|5")},
+        {LARGE_DECIMAL, "51239.05", BYTES("N/A")},
         {DECIMAL, "1.28", BYTES("\0\x80")},
         {DECIMAL, "-1.28", BYTES("\x80")},
         {FIXED("3,`logicalType`:`decimal`,`precision`:4"), "-2", BYTES("\xff\xff\xfe")},
@@ -368,6 +371,12 @@ static void records_that_do_not_fit_are_refused(void **state)
         {"`string`", "3", "does not fit"},
         {DECIMAL, "10000", "decimal(6,2)"},
         {DECIMAL, "`12`", "without quotes"},
+        {LARGE_DECIMAL, "`+12.34`", "without quotes"},
+        {LARGE_DECIMAL, "`12,34`", "without quotes"},
+        {LARGE_DECIMAL, "`12.34 `", "without quotes"},
+        {LARGE_DECIMAL, "`1e3`", "without quotes"},
+        {LARGE_DECIMAL, "`$5`", "without quotes"},
+        {LARGE_DECIMAL, "`N/A`", "without quotes"},
         {DECIMAL, "`much`", "decimal(6,2)"},
         {"[`null`," DECIMAL "]", "0.001", "decimal(6,2)"},
         {LOGICAL("string", "uuid"), "`nope`", "a uuid"},

@@ -409,6 +409,10 @@ static void records_are_validated_when_written(void **state)
         {"{'pattern':'^\\\\u0041$'}", "'B'", "'pattern'"},
         {"{'pattern':'^[a-z]{1,1024}$'}", "'b'", NULL},
         {"{'pattern':'^[a-z]{1,1024}$'}", "'B'", "'pattern'"},
+        {"{'pattern':'^[\\\\s\\\\u0041-z]*$'}", "'a\u00a0b'", NULL},
+        {"{'pattern':'^[\\\\s\\\\u0041-z]*$'}", "'1\u00a0b'", "'pattern'"},
+        {"{'pattern':'^\\\\S\\\\s$'}", "'\u2014\u3000'", NULL},
+        {"{'pattern':'^\\\\S$'}", "'\u00a0'", "'pattern'"},
         {"{'pattern':'^b'}", "'ab'", "'pattern'"},
         {"{'pattern':'^(?!a)','format':'date'}", "'ab'", NULL},
         {"{'uniqueItems':true}", "[{'a':1,'b':2},{'b':2.0,'a':1}]", "'uniqueItems'"},
@@ -461,6 +465,7 @@ static void the_lenient_policy_compares_only_described_properties(void **state)
         {"{'oneOf':[" OPEN("'a':" TEXT) "]}",
          "{'oneOf':[" OPEN("'a':" TEXT) "," OPEN("'b':" TEXT) "]}", NULL},
         {OPEN("'a':" TEXT), OPEN("'a':" NUMBER), "$.a"},
+        {OPEN("'a':{}"), OPEN("'a':" NUMBER), "$.a"},
         {OPEN(""), TAGGED("a"), "'required'"},
         {"{'oneOf':[" TAGGED("a") "," TAGGED("b") "]}", "{'oneOf':[" TAGGED("a") "]}", "'oneOf'"},
     };
