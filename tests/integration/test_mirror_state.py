@@ -380,6 +380,18 @@ def test_no_record_comes_to_a_registry_with_other_schemas_under_its_ids(registri
     assert pair.catch_up("--exclude _schemas")["offsets"] == 1
 
 
+def test_the_tool_sends_no_metadata_or_options_to_a_target_that_may_drop_them(make_cluster):
+    pair = Pair(*(make_cluster(registry=True, **SMALL, **more).start() for more in ({}, {"founding_level": 11})))
+    pair.source.create_topic("typed")
+    theirs = Registry(pair.source.brokers[1])
+    for config in ({"normalize": True}, {"compatibilityPolicy": "LENIENT"}):
+        theirs.ok("PUT", "/config/a", config)
+        assert "need feature level 12 in the target" in pair.refusal("run --exit")
+        theirs.ok("DELETE", "/config/a")
+    theirs.register("a", record(), metadata={"properties": {"a": "b"}})
+    assert "need feature level 12 in the target" in pair.refusal("run --exit")
+
+
 def test_an_error_in_the_metadata_is_not_taken_for_an_empty_registry(registries):
     pair, theirs, _ = registries
     theirs.register("typed-value", record())

@@ -46,6 +46,16 @@ def test_printed_records_return_to_their_bytes(sh):
         assert words in sh.refusal(f"""echo '{{"value":1,"value_schema_id":{wrong}}}' | flotilla produce copy -i json""")
 
 
+def test_another_cluster_takes_no_foreign_schema_for_an_id(sh, make_cluster):
+    other = new_shell(make_cluster(size=1, registry=True))
+    other("flotilla topic create copy -p 1")
+    assert Registry(sh.cluster.brokers[1]).register("n", '"int"') == Registry(other.cluster.brokers[1]).register("n", '"long"')
+    sh("flotilla produce first --schema n -v 1")
+    line = f"echo '{sh('flotilla consume first -e --decode -o json').strip()}' | flotilla produce copy -i json"
+    assert "does not have the GUID" in other.refusal(line)
+    other(f"{line} --schema n")
+
+
 def test_the_id_of_a_header_moves_into_the_value(sh):
     registry = Registry(sh.cluster.brokers[1])
     number = registry.register("count", '"int"')

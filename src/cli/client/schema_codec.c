@@ -22,8 +22,9 @@ static const char *const part_names[SCHEMA_PARTS] = {"key", "value"};
 
 struct reader {
     char prefix[GUID_BYTES];
-    char name[40];         /* the id or GUID as text */
-    struct schema *schema; /* NULL: unknown to the registry, or not understood */
+    char name[40];                  /* the id or GUID as text */
+    char guid[UUID_HEX_LENGTH + 1]; /* of an id; "": the registry names none */
+    struct schema *schema;          /* NULL: unknown to the registry, or not understood */
     bool has_failed;
 };
 
@@ -177,10 +178,22 @@ static struct reader *add_reader(struct schema_codec *codec, const char *prefix,
     }
     json_t *document = registry_http_ask(&codec->registry, "GET", NULL, "/schemas/%s/%s",
                                          length == ID_BYTES ? "ids" : "guids", reader->name);
+    const char *guid = json_string_value(json_object_get(document, "guid"));
+    if (length == ID_BYTES && guid != NULL &&
+        strspn(guid, "0123456789abcdef-") == UUID_HEX_LENGTH) {
+        memcpy(reader->guid, guid, UUID_HEX_LENGTH);
+    }
     reader->schema = document != NULL ? parse(&codec->registry, document) : NULL;
     json_decref(document);
     map_put_bytes(&codec->readers, memcpy(reader->prefix, prefix, length), length, reader);
     return reader;
+}
+
+/* Returns NULL for an empty or missing name. */
+static const char *copy_name(const char *name, struct arena *arena)
+{
+    size_t length = name != NULL ? strlen(name) : 0;
+    return length > 0 ? memcpy(arena_allocate(arena, length + 1), name, length + 1) : NULL;
 }
 
 bool schema_codec_decode(struct schema_codec *codec, struct message *message, enum schema_part part,
@@ -205,10 +218,8 @@ bool schema_codec_decode(struct schema_codec *codec, struct message *message, en
         snprintf(id, SCHEMA_ID_BYTES, length == ID_BYTES ? "%s" : "\"%s\"", reader->name);
         const char *name =
             schema_message_of(reader->schema, bytes.data + length, bytes.length - length);
-        *origin_of(message, part) = (struct message_schema){
-            id, name != NULL
-                    ? memcpy(arena_allocate(arena, strlen(name) + 1), name, strlen(name) + 1)
-                    : NULL};
+        *origin_of(message, part) =
+            (struct message_schema){id, copy_name(name, arena), copy_name(reader->guid, arena)};
         memory_free(json.data);
         return true;
     }
@@ -299,8 +310,15 @@ static const char *encode_part(struct schema_codec *codec, struct message *messa
     }
     if (schema == NULL) {
         const struct reader *known = map_get_bytes(&codec->readers, prefix.data, prefix.length);
-        schema =
-            (known != NULL ? known : add_reader(codec, prefix.data, prefix.length, arena))->schema;
+        known = known != NULL ? known : add_reader(codec, prefix.data, prefix.length, arena);
+        schema = known->schema;
+        if (schema != NULL && origin->guid != NULL && strcmp(origin->guid, known->guid) != 0) {
+            snprintf(codec->problem, sizeof codec->problem,
+                     "schema %.40s of this registry does not have the GUID of the %s's schema; "
+                     "name the right one with %s",
+                     id, part_names[part], part == SCHEMA_KEY ? "--key-schema" : "--schema");
+            return codec->problem;
+        }
     }
     struct schema_bytes payload;
     struct schema_error error;

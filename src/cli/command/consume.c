@@ -51,6 +51,9 @@ static void print_decoded_row(json_t *row, const struct message *message)
             const struct message_bytes text = is_key ? message->key : message->value;
             tool_write_json_text(text.data, text.length);
             printf(",\"%s_schema_id\":%s", name, schema->id);
+            if (schema->guid != NULL) {
+                printf(",\"%s_schema_guid\":\"%s\"", name, schema->guid);
+            }
             if (schema->message != NULL) {
                 printf(",\"%s_message\":\"%s\"", name, schema->message);
             }

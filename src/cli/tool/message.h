@@ -27,6 +27,7 @@ struct message_header {
 struct message_schema {
     const char *id;      /* as JSON: a number, or a GUID in quotes; NULL: not decoded */
     const char *message; /* of Protobuf; NULL: the first */
+    const char *guid;    /* of the schema with that number; NULL: unknown */
 };
 
 /* Borrows all that it points to. */

@@ -16,11 +16,13 @@ struct field {
     const char *base64_name;
     const char *id_name;
     const char *message_name;
+    const char *guid_name;
 };
 
-static const struct field key_field = {"key", "key_base64", "key_schema_id", "key_message"};
+static const struct field key_field = {"key", "key_base64", "key_schema_id", "key_message",
+                                       "key_schema_guid"};
 static const struct field value_field = {"value", "value_base64", "value_schema_id",
-                                         "value_message"};
+                                         "value_message", "value_schema_guid"};
 
 /* ---- Writing ---- */
 
@@ -115,11 +117,14 @@ static bool take_content(const struct reading *reading, json_t *row, struct fiel
 {
     if (json_object_del(row, field.id_name) == 0) {
         struct message_bytes name;
-        if (!take_text(reading, row, field.message_name, &name)) {
+        struct message_bytes guid;
+        if (!take_text(reading, row, field.message_name, &name) ||
+            !take_text(reading, row, field.guid_name, &guid)) {
             return false;
         }
         *schema = (struct message_schema){
-            json_stream_member(reading->text, field.id_name, reading->arena).data, name.data};
+            json_stream_member(reading->text, field.id_name, reading->arena).data, name.data,
+            guid.data};
     }
     const json_t *given = json_object_get(row, field.name);
     struct line text = schema->id != NULL || json_is_object(given) || json_is_array(given)
