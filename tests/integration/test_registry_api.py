@@ -350,13 +350,29 @@ def test_a_config_normalizes_and_has_a_policy(api, subject):
     assert api.code("GET", path) == 40408
 
 
-def test_only_the_newest_versions_are_parsed_for_a_look_up(api, subject):
+def test_a_subject_keeps_an_explicit_false(api, subject):
+    api.ok("PUT", f"/config/{subject}", {"compatibility": "FULL", "normalize": False})
+    assert api.get(f"/config/{subject}") == {"compatibilityLevel": "FULL", "normalize": False}
+
+
+def test_a_schema_too_deep_to_resolve_keeps_its_references(api, subject):
+    def nested(name):
+        return json.loads('{"type":"array","items":' * 200 + f'"{name}"' + "}" * 200)
+
+    api.register(subject + "A", record("Inner", x=nested("int")))
+    made = api.register(subject, record("Outer", x=nested("Inner")), references=[reference("Inner", subject + "A")])
+    assert api.get(f"/schemas/ids/{made}?format=resolved") == api.get(f"/schemas/ids/{made}")
+
+
+def test_an_old_version_is_found_in_another_spelling(api, subject):
     first = api.get("/import")["maxId"] + 1
     api.ok("PUT", f"/mode/{subject}", {"mode": "IMPORT"})
     for number in range(51):
         api.register(subject, " " + record(f"V{number}"), id=first + number, version=1 + 3 * number)
-    texts = (record("V0"), " " + record("V0"), record("V1"))
-    assert [api.code("POST", f"/subjects/{subject}", {"schema": text}) for text in texts] == [40403, 200, 200]
+    texts = (record("Other"), record("V0"), " " + record("V0"), record("V1"))
+    assert [api.code("POST", f"/subjects/{subject}", {"schema": text}) for text in texts] == [40403, 200, 200, 200]
+    api.ok("DELETE", f"/mode/{subject}")
+    assert api.register(subject, record("V0")) == api.register(subject, record("V0"), "?normalize=true") == first
     pages = [api.get(f"/schemas?subjectPrefix={subject}&offset={offset}&limit=2") for offset in (1, 50, 60)]
     assert [[each["version"] for each in page] for page in pages] == [[4, 7], [151], []]
 

@@ -176,23 +176,35 @@ def test_shared_subjects_need_no_right_on_the_cluster(make_cluster):
     cluster = secure(make_cluster(size=1, tls=False, registry=True, authorization="true")).start()
     api = Registry(cluster.brokers[1])
 
-    def codes(subject):
+    def codes(subject, name="shop.Order", form="AVRO"):
         """Returns the answers to a first and a second version."""
-        return [api.code("POST", f"/subjects/{subject}/versions", {"schema": record(n=kind)}) for kind in ("int", "long")]
+        texts = {"AVRO": [record(name, n=kind) for kind in ("int", "long")],
+                 "JSON": [json.dumps({"title": name, "type": kind}) for kind in ("integer", "number")],
+                 "PROTOBUF": [f'syntax = "proto3"; package shop; message Order {{ int{bits} n = 1; }}' for bits in (32, 64)]}
+        return [api.code("POST", f"/subjects/{subject}/versions", {"schema": text, "schemaType": form}) for text in texts[form]]
 
+    denied = [40301, 40301]
     with SaslClient(api.broker.kafka_port).log_in() as client:
         grant(client, acl("ANONYMOUS", CLUSTER, DESCRIBE), acl("ANONYMOUS", TOPIC, READ))
-        assert codes("shop.Money") == [40301, 40301]
-        grant(client, acl("ANONYMOUS", TOPIC, WRITE, "my-orders"), acl("ANONYMOUS", TOPIC, WRITE, "bank.", PREFIXED, DENY))
-        assert codes("shop.Money") == codes("dir%2Fmy-money.proto") == [200, 40301]
-        assert codes("my-orders-shop.Order") == [200, 200]
-        assert codes("other-shop.Order") == codes("other-value") == codes("bank.Money") == [40301, 40301]
-        assert api.code("DELETE", "/subjects/shop.Money") == 40301
+        assert codes("shop.proto", form="PROTOBUF") == denied
+        grant(client, *(acl("ANONYMOUS", TOPIC, right, "my-orders") for right in (WRITE, DELETE, ALTER_CONFIGS)),
+              acl("ANONYMOUS", TOPIC, WRITE, "bank.", PREFIXED, DENY), acl("ann", TOPIC, READ), acl("ann", TOPIC, READ, "my-orders"),
+              acl("ann", TOPIC, WRITE, "ann.", PREFIXED), acl("ann", TOPIC, WRITE, "hers.proto"), acl("ann", TOPIC, WRITE, "my-orders-us"))
+        for subject in ("shop.proto", "shop.Order", "other-shop.Order", "other-value", "my-orders-eu"):
+            assert codes(subject) == denied, subject
+        for subject in ("bank.proto", "ann.proto", "hers.proto", "shop.Order", "my-orders-shop.Other"):
+            assert codes(subject, form="PROTOBUF") == denied, subject
+        assert codes("my-orders-us-shop.Order", "us-shop.Order") == denied
+        assert codes("shop.proto", form="PROTOBUF") == codes("dir%2Fmy-money.proto", form="PROTOBUF") == [200, 40301]
+        for name, form in (("shop.Order", "PROTOBUF"), ("shop-db.Order", "AVRO"), ("Sale", "JSON")):
+            assert codes(f"my-orders-{name}", name, form) == [200, 200]
+        for path in ("/subjects/shop.proto", "/subjects/my-orders-Sale", "/config/my-orders-Sale"):
+            assert api.code("DELETE", path) == 40301
         grant(client, acl("ANONYMOUS", TOPIC, DELETE, "shop.", PREFIXED))
-        api.ok("DELETE", "/subjects/shop.Money")
-        assert codes("shop.Money") == [40301, 40301]
+        api.ok("DELETE", "/subjects/shop.proto")
+        assert codes("shop.proto", form="PROTOBUF") == denied
         grant(client, acl("ANONYMOUS", TOPIC, WRITE, "shop.", PREFIXED))
-        assert codes("shop.Money") == [200, 200]
+        assert codes("shop.proto", form="PROTOBUF") == [200, 200]
     assert not cluster.stop_all()
     assert any(b'"owner":"ANONYMOUS"' in path.read_bytes() for path in api.broker.directory.glob("groups/*/*.log"))
 

@@ -119,7 +119,12 @@ json_t *schema_source_describe(struct schema_source *source,
     struct schema_bytes text = schema_print(schema, form);
     json_object_set_new(description, "schema", json_stringn(text.data, text.length));
     if (resolves) {
-        json_object_del(description, "references");
+        /* A schema that is too deep to resolve is printed plainly. */
+        struct schema_bytes plain = schema_print(schema, SCHEMA_PLAIN);
+        if (strcmp(plain.data, text.data) != 0) {
+            json_object_del(description, "references");
+        }
+        memory_free(plain.data);
     }
     memory_free(text.data);
     schema_free(schema);

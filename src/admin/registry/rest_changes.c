@@ -88,7 +88,7 @@ static bool read_wish(struct rest_call *call, const struct setting *setting, str
 }
 
 /* Clients send normalize=false beside a level without meaning it.  It counts where it changes
- * something. */
+ * something, and for a subject, which it shields from a later global value. */
 static bool drop_idle_normalize(struct rest_call *call, struct wish *wish)
 {
     if (*wish->setting == '\0' || strcmp(wish->normalize, "false") != 0) {
@@ -97,7 +97,8 @@ static bool drop_idle_normalize(struct rest_call *call, struct wish *wish)
     const struct call_registry_request request = rest_request(call, REGISTRY_GET_SETTINGS);
     struct registry_answer answer;
     bool is_read = rest_ask(call, &request, &answer);
-    if (is_read && !wire_string_equal(answer.response.normalize, "true")) {
+    if (is_read && !(answer.response.is_extended && *call->path.subject != '\0') &&
+        !wire_string_equal(answer.response.normalize, "true")) {
         wish->normalize = "";
     }
     registry_answer_free(&answer);

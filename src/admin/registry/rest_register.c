@@ -9,15 +9,24 @@
 #include "admin/registry/rest_call.h"
 
 #include "admin/registry/rest_rights.h"
+#include "base/crc32c.h"
 #include "base/memory.h"
 #include "base/text.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 /* Imported versions, and those from before normalize=true, are stored in another spelling.  A
- * search prints so many of the newest versions anew. */
-#define RESPELLED_VERSIONS_MAX 50
+ * search prints so many of the newest versions anew, and older ones unless a digest rules them out.
+ */
+#define NEWEST_VERSIONS 50
+#define DIGEST_SLOTS 16384
+#define DIGEST_TEXT_MASK 0xffffffu
+
+/* Each has an id, a form, and a checksum of that schema in that form.  An id never gets another
+ * schema, so all workers share them. */
+static _Atomic uint64_t digests[DIGEST_SLOTS];
 
 /* The schema of a request. */
 struct candidate {
@@ -205,6 +214,9 @@ static struct schema *parse_entry(struct rest_call *call,
 struct search {
     const struct candidate *candidate;
     json_t *found;
+    int32_t seen_count;
+    int32_t oldest_seen;
+    uint32_t checksum; /* of the candidate's text */
 };
 
 static bool has_same_references(const struct call_registry_response_content *stored,
@@ -295,6 +307,48 @@ static enum rest_step match_respelled(struct rest_call *call,
     return is_same && search->found == NULL ? REST_FAILED : REST_GO_ON;
 }
 
+static enum rest_step match_newest(struct rest_call *call,
+                                   const struct call_registry_response_entry *entry, void *context)
+{
+    struct search *search = context;
+    if (search->seen_count++ == 0) {
+        search->oldest_seen = entry->version;
+    }
+    return match_respelled(call, entry, search);
+}
+
+static enum rest_step match_older(struct rest_call *call,
+                                  const struct call_registry_response_entry *entry, void *context)
+{
+    struct search *search = context;
+    const struct candidate *candidate = search->candidate;
+    if (entry->version >= search->oldest_seen) {
+        return REST_DONE;
+    }
+    if (!wire_string_same(entry->schema.type, candidate->content.type) ||
+        !has_same_references(&entry->schema, &candidate->content)) {
+        return match_respelled(call, entry, search);
+    }
+    uint64_t key = (uint64_t)entry->id << 32 | (uint64_t)candidate->form << 24;
+    _Atomic uint64_t *slot =
+        &digests[((uint32_t)entry->id + candidate->form * (DIGEST_SLOTS / 8u)) % DIGEST_SLOTS];
+    uint64_t digest = atomic_load(slot);
+    if ((digest ^ key) > DIGEST_TEXT_MASK) {
+        struct schema *stored = parse_entry(call, entry);
+        if (stored == NULL) {
+            return call->failure.code < REGISTRY_STORE_FAILED ? REST_GO_ON : REST_FAILED;
+        }
+        struct schema_bytes printed = schema_print(stored, candidate->form);
+        digest = key | (crc32c(0, printed.data, printed.length) & DIGEST_TEXT_MASK);
+        atomic_store(slot, digest);
+        memory_free(printed.data);
+        schema_free(stored);
+    }
+    return ((digest ^ search->checksum) & DIGEST_TEXT_MASK) == 0
+               ? match_respelled(call, entry, search)
+               : REST_GO_ON;
+}
+
 static json_t *find_exactly(struct rest_call *call, struct call_registry_request_content content,
                             enum registry_filter filter)
 {
@@ -334,21 +388,28 @@ static json_t *find(struct rest_call *call, const struct candidate *candidate,
             return found;
         }
     }
-    struct search search = {candidate, find_exactly(call, candidate->content, filter)};
+    struct search search = {.candidate = candidate,
+                            .found = find_exactly(call, candidate->content, filter)};
     if (search.found != NULL || call->failure.code != REGISTRY_UNKNOWN_SCHEMA) {
         return search.found;
     }
-    const struct call_registry_request request = {.action = REGISTRY_LIST_VERSIONS,
-                                                  .subject = wire_string_from(call->path.subject),
-                                                  .filter = (int8_t)filter,
-                                                  .with_texts = true,
-                                                  .newest_count = RESPELLED_VERSIONS_MAX};
-    if (!rest_walk(call, request, match_respelled, &search) || search.found != NULL) {
+    struct call_registry_request request = {.action = REGISTRY_LIST_VERSIONS,
+                                            .subject = wire_string_from(call->path.subject),
+                                            .filter = (int8_t)filter,
+                                            .with_texts = true,
+                                            .newest_count = NEWEST_VERSIONS};
+    bool is_walked = rest_walk(call, request, match_newest, &search);
+    if (is_walked && search.found == NULL && search.seen_count >= NEWEST_VERSIONS) {
+        request.newest_count = 0;
+        search.checksum = crc32c(0, candidate->printed.data, candidate->printed.length);
+        is_walked = rest_walk(call, request, match_older, &search);
+    }
+    if (!is_walked || search.found != NULL) {
         return search.found;
     }
     schema_failure_set(&call->failure, REGISTRY_UNKNOWN_SCHEMA, "Schema not found in subject '%s'.",
                        call->path.subject);
-    /* An older version may have the text as it was sent.  A client that normalizes counts the
+    /* A version may have the text as it was sent.  A client that normalizes counts the
      * messages of the same Protobuf text in another way. */
     bool counts_otherwise =
         schema_type_of(candidate->schema) == SCHEMA_PROTOBUF && rest_flag(call, "normalize");
@@ -538,10 +599,13 @@ static json_t *add_version(struct rest_call *call, const struct candidate *candi
                            struct call_registry_request request, bool is_new)
 {
     bool is_first = is_new && candidate->is_writable && request.id <= 0 && request.version <= 1 &&
+                    wire_string_equal(candidate->content.type, schema_type_name(SCHEMA_PROTOBUF)) &&
                     may_add_subject(call);
     /* The leader takes an id only in mode IMPORT, which may have begun meanwhile. */
-    enum acl_operation operation = request.id > 0 ? ACL_OPERATION_ALTER : ACL_OPERATION_WRITE;
-    if (!(is_first || rest_rights_check(call, operation, call->path.subject)) ||
+    bool is_allowed = request.id > 0
+                          ? rest_rights_check(call, ACL_OPERATION_ALTER, call->path.subject)
+                          : is_first || rest_rights_check_write(call, candidate->schema);
+    if (!is_allowed ||
         (candidate->is_writable && request.id <= 0 && !is_compatible(call, candidate))) {
         return NULL;
     }

@@ -6,6 +6,7 @@
 
 #include "admin/call/shard_query.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "broker/access/access.h"
 #include "broker/access/denial.h"
 #include "broker/state/broker_process.h"
@@ -23,6 +24,7 @@ struct rights_query {
     bool is_decided;
     enum acl_operation operation;
     bool is_first_version;
+    size_t topic_length; /* of T, if the shared subject is T- and the name of the new schema */
     char shared_subject[REGISTRY_NAME_BYTES_MAX + 1]; /* of a change; "": none */
     size_t count;
     struct {
@@ -60,26 +62,45 @@ static void copy_topic(char topic[REGISTRY_NAME_BYTES_MAX + 1], struct wire_stri
     }
 }
 
+/* Returns whether another user is granted the subject, or a longer topic that it may belong to. */
+static bool is_claimed(const struct acl_table *acls, const struct rights_query *query)
+{
+    const char *subject = query->shared_subject;
+    size_t subject_length = strlen(subject);
+    size_t own_length = query->topic_length > 0 ? query->topic_length + 1 : 0;
+    for (const struct acl *acl = NULL; (acl = acl_table_next(acls, acl)) != NULL;) {
+        size_t length = wire_string_bytes(acl->resource_name);
+        if (acl->resource_type == ACL_RESOURCE_TOPIC && acl->permission == ACL_PERMISSION_ALLOW &&
+            length > own_length && length <= subject_length &&
+            memcmp(subject, acl->resource_name.data, length) == 0 &&
+            (acl->pattern_type == ACL_PATTERN_PREFIXED || length == subject_length ||
+             (own_length > 0 && subject[length] == '-')) &&
+            !wire_string_equal(acl->principal, query->client.principal)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Only ACLs that exist count here, and a denial of either name wins. */
 static struct acl_decision decide_shared(const struct broker_shard *shard,
                                          const struct rights_query *query,
                                          struct acl_question question)
 {
     const struct acl_table *acls = cluster_acls(shard->metadata);
-    const char *subject = query->shared_subject;
-    const char *hyphen = strrchr(subject, '-');
-    const char *dot = strrchr(subject, '.');
-    bool names_topic = hyphen != NULL && (dot == NULL || strcmp(dot, ".proto") != 0);
     struct acl_decision own = acl_decide(acls, &question);
     if (!own.is_allowed && own.reason != NULL) {
         return own;
     }
-    if (names_topic) {
-        question.resource_name.length = (int32_t)(hyphen - subject);
-        struct acl_decision of_topic = acl_decide(acls, &question);
-        return of_topic.reason != NULL ? of_topic : own;
+    struct acl_decision derived = {0};
+    if (query->topic_length > 0) {
+        question.resource_name.length = (int32_t)query->topic_length;
+        derived = acl_decide(acls, &question);
+    } else if (query->is_first_version && !own.is_allowed) {
+        derived = acl_decide_any(acls, &question);
     }
-    return !own.is_allowed && query->is_first_version ? acl_decide_any(acls, &question) : own;
+    return derived.reason == NULL || (derived.is_allowed && is_claimed(acls, query)) ? own
+                                                                                     : derived;
 }
 
 static bool allows(struct broker_shard *shard, const struct rights_query *query, const char *topic)
@@ -168,7 +189,8 @@ static struct rights_query *query_about(const struct rest_call *call, enum acl_o
 
 bool rest_rights_allow_first_version(struct rest_call *call)
 {
-    if (is_exempt(call->request)) {
+    const char *dot = strrchr(call->path.subject, '.');
+    if (is_exempt(call->request) || dot == NULL || strcmp(dot, ".proto") != 0) {
         return false;
     }
     bool is_allowed = false;
@@ -177,17 +199,88 @@ bool rest_rights_allow_first_version(struct rest_call *call)
     return run(call, query, &is_allowed) && is_allowed;
 }
 
-bool rest_rights_check(struct rest_call *call, enum acl_operation operation, const char *subject)
+/* Takes over the query. */
+static bool demand(struct rest_call *call, struct rights_query *query)
 {
-    if (is_exempt(call->request)) {
-        return true;
-    }
     bool is_allowed = false;
-    struct rights_query *query = query_about(call, operation, subject);
     query->reports_denials = true;
     return run(call, query, &is_allowed) &&
            (is_allowed ||
             schema_failure_set(&call->failure, REST_FORBIDDEN, ACCESS_DENIAL_MESSAGE));
+}
+
+bool rest_rights_check(struct rest_call *call, enum acl_operation operation, const char *subject)
+{
+    return is_exempt(call->request) || demand(call, query_about(call, operation, subject));
+}
+
+/* Returns whether the name consists of the package and of messages of a printed Protobuf file. */
+static bool names_message(const char *text, const char *name)
+{
+    const char *package = strstr(text, "\npackage ");
+    if (package != NULL) {
+        package += strlen("\npackage ");
+        size_t length = strcspn(package, ";");
+        if (strncmp(name, package, length) != 0 || name[length] != '.') {
+            return false;
+        }
+        name += length + 1;
+    }
+    do {
+        char opening[REGISTRY_NAME_BYTES_MAX + 16];
+        size_t length = strcspn(name, ".");
+        snprintf(opening, sizeof opening, "message %.*s {", (int)length, name);
+        text = strstr(text, opening);
+        name += length;
+    } while (text != NULL && *name++ != '\0');
+    return text != NULL;
+}
+
+/* Returns whether the name is the full name of a printed Avro type, or a JSON Schema's title. */
+static bool names_root(const json_t *root, bool is_avro, const char *name)
+{
+    const char *space = json_string_value(json_object_get(root, "namespace"));
+    const char *own = json_string_value(json_object_get(root, is_avro ? "name" : "title"));
+    if (is_avro && space != NULL) {
+        if (!text_begins_with(name, space) || name[strlen(space)] != '.') {
+            return false;
+        }
+        name += strlen(space) + 1;
+    }
+    return own != NULL && strcmp(name, own) == 0;
+}
+
+/* Returns the length of T in a subject of TopicRecordNameStrategy, and otherwise 0. */
+static size_t topic_length_of(const char *subject, const struct schema *schema)
+{
+    struct schema_bytes text = schema_print(schema, SCHEMA_PLAIN);
+    const char *hyphen = strrchr(subject, '-');
+    if (schema_type_of(schema) == SCHEMA_PROTOBUF) {
+        hyphen = hyphen != NULL && names_message(text.data, hyphen + 1) ? hyphen : NULL;
+    } else {
+        json_t *root =
+            json_loadb(text.data, text.length, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+        hyphen = strchr(subject, '-');
+        while (hyphen != NULL &&
+               !names_root(root, schema_type_of(schema) == SCHEMA_AVRO, hyphen + 1)) {
+            hyphen = strchr(hyphen + 1, '-');
+        }
+        json_decref(root);
+    }
+    memory_free(text.data);
+    return hyphen != NULL ? (size_t)(hyphen - subject) : 0;
+}
+
+bool rest_rights_check_write(struct rest_call *call, const struct schema *schema)
+{
+    if (is_exempt(call->request)) {
+        return true;
+    }
+    struct rights_query *query = query_about(call, ACL_OPERATION_WRITE, call->path.subject);
+    if (schema != NULL && *query->shared_subject != '\0') {
+        query->topic_length = topic_length_of(query->shared_subject, schema);
+    }
+    return demand(call, query);
 }
 
 bool rest_rights_filter(struct rest_call *call, const struct call_registry_response *page,
