@@ -219,7 +219,7 @@ struct buf *wire_batch_writer_finish(struct wire_batch_writer *batch);
 /* Replaces finish, and compresses the records unless this makes them larger. */
 struct buf *wire_batch_writer_compress(struct wire_batch_writer *batch,
                                        enum wire_compression compression);
-/* The same at the codec's fastest level, for a shard. */
+/* The same at the codec's fastest level, while a request waits. */
 struct buf *wire_batch_writer_compress_fast(struct wire_batch_writer *batch,
                                             enum wire_compression compression);
 /* Drops the batch.  Replaces finish. */

@@ -280,6 +280,6 @@ struct buf *delay_round_take_batch(struct delay_round *round, const struct delay
     }
     wire_writer_free(&headers);
     compression = sending->target->compression >= 0 ? sending->target->compression : compression;
-    return wire_batch_writer_compress_fast(
-        &writer, may_compress ? (enum wire_compression)compression : WIRE_COMPRESSION_NONE);
+    return wire_batch_writer_compress(&writer, may_compress ? (enum wire_compression)compression
+                                                            : WIRE_COMPRESSION_NONE);
 }

@@ -249,7 +249,7 @@ static void read_ended(struct record_read *read, enum wire_error error)
     }
     wire_writer_free(&round->headers);
     if (is_wanted && round->batch.record_count > 0) {
-        round->append.batch = wire_batch_writer_compress_fast(
+        round->append.batch = wire_batch_writer_compress(
             &round->batch, round->stays_uncompressed ? WIRE_COMPRESSION_NONE : round->compression);
         append_start(round->share->shard, &round->append);
         return;
