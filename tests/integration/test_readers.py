@@ -19,7 +19,7 @@ OTHER_COMMANDS = {
     "group": "list describe delete-offsets delete",
     "queue": "list describe configure delete",
     "transaction": "list describe abort",
-    "schema": "list get register check delete import",
+    "schema": "list get register check configure delete import",
     "mirror": "status",
     "cluster": "status health apis config configure add decommission upgrade recover bundle balance drain undrain may-stop",
     "backup": "list delete",
