@@ -21,8 +21,8 @@ const char *share_obstacle_text(int obstacle)
             "the leader cannot read some records: check its disk and the archive",
         [SHARE_OBSTACLE_STATE_NOT_STORED] =
             "the leader cannot store the state: check the partitions of __share_group_state",
-        [SHARE_OBSTACLE_TOO_MANY_RETRIES] = "records in back-off fill the window: mend the "
-                                            "workers, or lower share.retry.backoff.ms",
+        [SHARE_OBSTACLE_TOO_MANY_RETRIES] =
+            "records in back-off fill the window: mend workers, or lower share.retry.backoff.ms",
     };
     return obstacle >= 0 && obstacle < SHARE_OBSTACLES ? texts[obstacle]
                                                        : "records wait: see the leader's log";
