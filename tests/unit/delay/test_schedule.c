@@ -7,6 +7,7 @@
  * the same round; nothing that waits lies below the stored oldest offset; all leave in the end.
  */
 #include "base/prng.h"
+#include "delay/obstacle.h"
 #include "delay/schedule.h"
 #include "wire/marker.h"
 
@@ -245,6 +246,14 @@ static void impossible_numbers_and_other_control_records_are_no_progress(void **
     buf_release(value);
 }
 
+static void every_obstacle_has_a_text(void **state)
+{
+    (void)state;
+    for (int obstacle = -1; obstacle <= DELAY_OBSTACLES; obstacle++) {
+        assert_true(obstacle == DELAY_OBSTACLE_NONE || *delay_obstacle_text(obstacle) != '\0');
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -253,6 +262,7 @@ int main(void)
         cmocka_unit_test(only_a_valid_control_batch_is_a_progress),
         cmocka_unit_test(the_progress_says_whether_its_round_spreads),
         cmocka_unit_test(impossible_numbers_and_other_control_records_are_no_progress),
+        cmocka_unit_test(every_obstacle_has_a_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "base/prng.h"
 #include "share/table.h"
+#include "wire/describe_share_group_offsets.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -333,12 +334,119 @@ static void test_a_state_that_names_an_offset_twice_is_refused(void **state)
     }
 }
 
+/* numbers: the varlongs behind the outcomes, up to -1; a member is eight of them. */
+static bool is_restored(const int64_t *numbers, int64_t checkpoint_id)
+{
+    struct wire_writer window;
+    struct wire_writer value;
+    wire_writer_init(&window, 0);
+    wire_writer_init(&value, 0);
+    for (int i = 0; i < SHARE_OUTCOMES; i++) {
+        wire_write_varlong(&window, 0);
+    }
+    for (; *numbers != -1; numbers++) {
+        wire_write_varlong(&window, *numbers);
+    }
+    share_state_encode(&(share_state){.raft_group_id = 1,
+                                      .window = view_of(window.buf),
+                                      .checkpoint_id = checkpoint_id},
+                       &value);
+    bool is_valid = share_state_starts_at(view_of(value.buf), 0);
+    wire_writer_free(&window);
+    wire_writer_free(&value);
+    return is_valid;
+}
+
+static void test_a_damaged_window_is_refused(void **state)
+{
+    static const int64_t whole[] = {0, 1, 5, 1, 1, 1, 1, 1, 1, 1, 1, 0, 0, -1};
+    static const int64_t damaged[][16] = {
+        {0, -2, -1},                                 /* a negative length */
+        {0, SHARE_UNFINISHED_MAX + 1, 0, 0, 0, -1},  /* too many records */
+        {0, 1, 5, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, -1}, /* a lock of nobody */
+        {0, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 0, 0, -1}, /* a lock without a delivery */
+        {0, 0, 5, 1, 1, 1, 1, 1, 1, 1, 1, 0, 0, -1}, /* deferred locks */
+        {3, 1, 0, 0, 0, -1},                         /* another start offset */
+        {5, 0, 4, 0, 3, 0, 9, 0, -1},                /* a retry beyond the end */
+        {1, 0, 4, 0, 2, 0, 0, -1},                   /* more retries than offsets */
+    };
+    (void)state;
+    assert_true(is_restored(whole, 0));
+    assert_false(is_restored(whole, 7));
+    for (size_t i = 0; i < sizeof damaged / sizeof damaged[0]; i++) {
+        assert_false(is_restored(damaged[i], 0));
+    }
+}
+
+/* Returns how many of the first 1000 offsets may be acquired, when only these have records. */
+static int64_t ready_count_with(int64_t first_offset, bool is_whole)
+{
+    const struct share_record_key keys[] = {{first_offset, 1000}, {first_offset + 2, 1000}};
+    struct share_window window = {.rules = {.unfinished_max = 100, .orders_keys = true}};
+    share_window_reset(&window, 0);
+    share_window_set_time(&window, 1);
+    share_window_set_keys(&window, (struct share_span){0, 1000}, keys, 2, is_whole);
+    assert_int_equal(share_window_keys_wanted(&window, 1000), -1);
+    int64_t count = window.order.ready_count;
+    share_window_free(&window);
+    return count;
+}
+
+static void test_offsets_without_a_record_block_no_key(void **state)
+{
+    (void)state;
+    assert_int_equal(ready_count_with(5, true), 99);
+    assert_int_equal(ready_count_with(500, true), 0); /* a fetch skips the long gap */
+    assert_int_equal(ready_count_with(500, false), 100);
+}
+
+static void test_version_0_skips_the_tags_of_locks_and_outcomes(void **state)
+{
+    /* One group, topic and partition, up to the partition's tags. */
+    static const uint8_t head[44] = {[4] = 2, 1, 2, 1, [24] = 2};
+    struct describe_share_group_offsets_response response;
+    share_state stored = {.window = {head, 1}, .checkpoint_id = 1, .checkpoint = {head, 1}};
+    struct wire_writer writer;
+    struct wire_cursor cursor;
+    struct arena arena;
+    (void)state;
+    arena_init(&arena, SHARE_STATE_DECODED_BYTES_MAX);
+    wire_writer_init(&writer, 0);
+    share_snapshot_value_record_encode(&stored, 1, &writer);
+    wire_write_raw(&writer, head, sizeof head);
+    wire_write_int8(&writer, 12);
+    for (uint8_t tag = 0; tag < 12; tag++) { /* from 10000 on, each with one byte */
+        wire_write_raw(&writer, (uint8_t[]){(uint8_t)(0x90 + tag), 0x4e, 1, 1}, 4);
+    }
+    wire_write_raw(&writer, (uint8_t[6]){0}, 6);
+    wire_cursor_init(&cursor, writer.buf->data, writer.buf->length_bytes, &arena);
+    assert_true(share_snapshot_value_record_decode(&stored, 0, &cursor));
+    assert_int_equal(stored.checkpoint_id, 0);
+    assert_true(describe_share_group_offsets_response_decode(&response, 0, &cursor));
+    assert_true(wire_expect_end(&cursor));
+    assert_int_equal(response.groups->topics->partitions->obstacle, 0);
+    wire_writer_free(&writer);
+    arena_free(&arena);
+}
+
+static void test_every_obstacle_has_a_text(void **state)
+{
+    (void)state;
+    for (int obstacle = -1; obstacle <= SHARE_OBSTACLES; obstacle++) {
+        assert_true(obstacle == SHARE_OBSTACLE_NONE || *share_obstacle_text(obstacle) != '\0');
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_job_is_accounted_for_and_ends),
         cmocka_unit_test(test_waiting_retries_neither_fill_the_window_nor_each_write),
         cmocka_unit_test(test_a_state_that_names_an_offset_twice_is_refused),
+        cmocka_unit_test(test_a_damaged_window_is_refused),
+        cmocka_unit_test(test_offsets_without_a_record_block_no_key),
+        cmocka_unit_test(test_version_0_skips_the_tags_of_locks_and_outcomes),
+        cmocka_unit_test(test_every_obstacle_has_a_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
