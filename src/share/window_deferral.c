@@ -138,7 +138,9 @@ static bool recall(struct share_window *window)
     struct recalled taken[RETRIES_MAX + SHARE_LETTERS_MAX];
     const struct share_counts *counts = &window->counts;
     int64_t room = SHARE_UNFINISHED_MAX - counts->unfinished;
-    int64_t retries = lower(RETRIES_MAX, window->rules.unfinished_max - counts->acquired) -
+    /* New records need room for their turn. */
+    int64_t due_max = lower(RETRIES_MAX, (window->rules.unfinished_max + 1) / 2);
+    int64_t retries = lower(due_max, window->rules.unfinished_max - counts->acquired) -
                       (counts->retrying - counts->backing_off);
     int64_t count = take_due(window, false,
                              lower(room, window->rules.orders_keys ? RETRIES_MAX : retries), taken);

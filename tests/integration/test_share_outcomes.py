@@ -202,3 +202,24 @@ def test_last_attempts_leave_every_second_fetch_to_new_jobs(make_queue):
     queue.configure(share_retry_backoff_ms=0)
     queue.send(100)
     assert [worker.take() for _ in range(3)] == [[(0, 0, 3)], [(600, 699, 1)], [(1, 1, 3)]]
+
+
+def test_due_retries_leave_half_of_a_small_window_to_new_jobs(make_queue):
+    queue = make_queue(share_partition_max_record_locks=100, share_retry_backoff_ms=HOUR_MS)
+    queue.send(200)
+    worker = queue.worker()
+    work(worker, 200, lambda _: RELEASE)
+    queue.configure(share_retry_backoff_ms=0)
+    queue.send(1)
+    assert (200, 200, 1) in worker.take() + worker.take()
+
+
+def test_an_ordered_queue_passes_a_gap_that_compaction_makes_behind_a_held_job(cluster, make_queue):
+    queue = make_queue(share_ordering="key")
+    queue.send(batch(["old", "old", "new"], key=b"k"))
+    worker = queue.worker()
+    assert worker.take() == [(0, 0, 1)]
+    cluster.tool("topic", "configure", queue.name, "cleanup.policy=compact", "segment.ms=1", "min.cleanable.dirty.ratio=0")
+    wait_for(lambda: queue.send(batch(["later"], key=b"z")) or "old" not in queue.brokers.read(queue.name), "the compaction")
+    succeed(worker.acknowledge((0, 0, ACCEPT)))
+    assert worker.take(max_records=1) == [(2, 2, 1)]

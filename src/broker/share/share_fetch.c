@@ -199,6 +199,7 @@ enum stretch_kind {
 struct sifting {
     struct share_partition *share;
     struct share_claim *claim;
+    const struct log_fetched *fetched;
     struct share_span stretch;
     enum stretch_kind kind;
     bool is_exact;
@@ -230,8 +231,7 @@ static void extend(struct sifting *sifting, int64_t end_offset, enum stretch_kin
     sifting->stretch.end_offset = end_offset;
 }
 
-/* No producer has chosen the size of a batch with delayed records or dead letters.  But librdkafka
- * never acknowledges a response that has only the gaps of a compacted batch. */
+/* No producer has chosen the size of a batch with delayed records or dead letters. */
 static enum stretch_kind kind_of(const struct sifting *sifting, const struct wire_batch *batch)
 {
     const struct share_partition *share = sifting->share;
@@ -242,17 +242,37 @@ static enum stretch_kind kind_of(const struct sifting *sifting, const struct wir
     if (batch->record_count == 0) {
         return STRETCH_COMPACTED;
     }
-    bool has_gaps = batch->record_count <= batch->last_offset_delta;
-    return sifting->is_exact || (append_may_have_written(batch) && !has_gaps)
-               ? STRETCH_SINGLE_RECORDS
-               : STRETCH_WHOLE_BATCHES;
+    return sifting->is_exact || append_may_have_written(batch) ? STRETCH_SINGLE_RECORDS
+                                                               : STRETCH_WHOLE_BATCHES;
+}
+
+/* librdkafka never acknowledges a response that has only gaps.  So a claim begins in a batch with
+ * gaps only at the first offered offset, and only if that has a record.  Returns false when the
+ * fetch must wait for the next offer. */
+static bool may_claim_gaps(struct sifting *sifting, const struct wire_batch *batch)
+{
+    if (sifting->stretch.first_offset < sifting->stretch.end_offset) {
+        end_stretch(sifting);
+        return sifting->claim->count > 0;
+    }
+    int64_t offered = sifting->stretch.first_offset;
+    int64_t gap_end = sifting->last.total_bytes == 0
+                          ? share_trim_gap_end(sifting->share, batch, sifting->fetched, offered)
+                          : offered;
+    extend(sifting, gap_end, STRETCH_COMPACTED);
+    return gap_end == offered;
 }
 
 static bool sift(const struct wire_batch *batch, void *context)
 {
     struct sifting *sifting = context;
+    enum stretch_kind kind = kind_of(sifting, batch);
     extend(sifting, batch->base_offset, STRETCH_COMPACTED); /* the log has passed over them */
-    extend(sifting, batch->base_offset + batch->last_offset_delta + 1, kind_of(sifting, batch));
+    if (kind == STRETCH_SINGLE_RECORDS && batch->record_count <= batch->last_offset_delta &&
+        sifting->claim->count == 0 && !may_claim_gaps(sifting, batch)) {
+        return false;
+    }
+    extend(sifting, batch->base_offset + batch->last_offset_delta + 1, kind);
     sifting->last = *batch;
     return true;
 }
@@ -288,6 +308,7 @@ static void acquire(struct share_item *item, struct share_partition *share, int6
                                   .capacity = claim->capacity};
     struct sifting sifting = {.share = share,
                               .claim = claim,
+                              .fetched = fetched,
                               .stretch = {first_offset, first_offset},
                               .is_exact =
                                   request_of(part)->is_exact || share->window.rules.orders_keys};

@@ -185,6 +185,10 @@ void share_keys_free(struct share_partition *share);
 /* May replace a single batch by one that has only the records of the span. */
 void share_trim(struct share_partition *share, const struct wire_batch *head,
                 struct share_span span, struct log_fetched *fetched);
+/* Returns the end of the gap that compaction has left at this offset of the first fetched batch.
+ * Returns the offset itself if it has a record, or if the batch is beyond a limit. */
+int64_t share_trim_gap_end(struct share_partition *share, const struct wire_batch *head,
+                           const struct log_fetched *fetched, int64_t offset);
 void share_trim_forget(struct share_shard *shares);
 
 /* ---- dead_letters.c ---- */

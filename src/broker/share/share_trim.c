@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * share_trim.c -- cuts the acquired records out of a batch that has many more.
+ * share_trim.c -- cuts the acquired records out of a batch that has many more, and finds the
+ * records of a compacted batch.
  *
  * A worker that takes one record at a time would otherwise receive and parse the whole batch for
  * each.  The shard keeps such batches decompressed and indexed for up to a second.
@@ -57,16 +58,14 @@ static void index_records(struct indexed_batch *indexed, const uint8_t *data, si
 }
 
 static struct indexed_batch *add_batch(struct share_shard *shares, struct batch_name name,
-                                       const struct log_fetched *fetched)
+                                       const struct log_fetched *fetched, size_t length)
 {
     size_t *budget_bytes = &shares->shard->record_read_budget_bytes;
-    size_t length = (size_t)fetched->length_bytes;
     struct indexed_batch *indexed = memory_allocate_zeroed(sizeof *indexed);
     indexed->name = name;
     wire_writer_init(&indexed->records, length);
     if (fetched->file == NULL) {
-        index_records(indexed, fetched->slices[0].data, fetched->slices[0].length_bytes,
-                      budget_bytes);
+        index_records(indexed, fetched->slices[0].data, length, budget_bytes);
     } else {
         uint8_t *data = memory_allocate(length);
         if (io_file_read(fetched->file, fetched->position, data, length, &length) == 0) {
@@ -118,25 +117,45 @@ static void cut(const struct indexed_batch *indexed, struct share_span span,
     fetched->slices[0] = (struct buf_slice){batch, batch->data, batch->length_bytes};
 }
 
-void share_trim(struct share_partition *share, const struct wire_batch *head,
-                struct share_span span, struct log_fetched *fetched)
+/* Returns the index of the first fetched batch, or NULL beyond a limit. */
+static const struct indexed_batch *index_of(struct share_partition *share,
+                                            const struct wire_batch *head,
+                                            const struct log_fetched *fetched)
 {
     struct share_shard *shares = share->shard->shares;
-    if (head->total_bytes != fetched->length_bytes || head->total_bytes < BATCH_BYTES_MIN ||
-        head->total_bytes > BATCH_BYTES_MAX ||
-        span.end_offset - span.first_offset > head->record_count / WANTED_FRACTION) {
-        return;
-    }
     const struct batch_name name = {share->raft_group_id, head->base_offset, head->crc};
     const struct indexed_batch *indexed =
         map_get_bytes(&shares->indexed_batches, &name, sizeof name);
-    if (indexed == NULL && shares->indexed_bytes < SHARD_BYTES_MAX &&
-        share->shard->record_read_budget_bytes > 0) {
-        indexed = add_batch(shares, name, fetched);
+    if (indexed == NULL && head->total_bytes <= BATCH_BYTES_MAX &&
+        shares->indexed_bytes < SHARD_BYTES_MAX && share->shard->record_read_budget_bytes > 0) {
+        indexed = add_batch(shares, name, fetched, head->total_bytes);
     }
+    return indexed != NULL && indexed->count > 0 ? indexed : NULL;
+}
+
+void share_trim(struct share_partition *share, const struct wire_batch *head,
+                struct share_span span, struct log_fetched *fetched)
+{
+    if (head->total_bytes != fetched->length_bytes || head->total_bytes < BATCH_BYTES_MIN ||
+        span.end_offset - span.first_offset > head->record_count / WANTED_FRACTION) {
+        return;
+    }
+    const struct indexed_batch *indexed = index_of(share, head, fetched);
     if (indexed != NULL) {
         cut(indexed, span, fetched);
     }
+}
+
+int64_t share_trim_gap_end(struct share_partition *share, const struct wire_batch *head,
+                           const struct log_fetched *fetched, int64_t offset)
+{
+    const struct indexed_batch *indexed = index_of(share, head, fetched);
+    if (indexed == NULL) {
+        return offset;
+    }
+    uint32_t rank = rank_of(indexed, offset);
+    return head->base_offset + (rank < indexed->count ? indexed->places[rank].offset_delta
+                                                      : (int64_t)head->last_offset_delta + 1);
 }
 
 void share_trim_forget(struct share_shard *shares)
