@@ -10,6 +10,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <strings.h>
 
 #define DESCRIBE_CONFIGS_VERSION 4
 #define DESCRIBE_SHARE_GROUP_OFFSETS_VERSION 0
@@ -18,6 +19,7 @@
 #define RESOURCE_GROUP 32
 #define TIME_LATEST (-1)
 #define TIME_EARLIEST (-2)
+#define DELAY_CHAIN_MAX 16
 
 bool run_call(struct run *run, struct redrive_route route, int16_t type, int16_t version)
 {
@@ -225,16 +227,23 @@ static const char *load_config(struct run *run, int8_t type, const char *owner, 
     return value;
 }
 
-/* A user who may not read the topic's configs goes on. */
+/* A letter without a copy brings no job back.  A user who may not read a topic's configs goes on.
+ */
 static bool check_not_forwarded(struct run *run, const char *letters)
 {
-    const char *target = load_config(run, RESOURCE_TOPIC, letters, "delay.target");
-    if (map_get_bytes(&run->topics, target, strlen(target)) != NULL) {
-        return run_fail(run, WIRE_ERROR_INVALID_CONFIG,
-                        "%s needs no redrive: its delay.target sends the letters back to %s",
-                        letters, target);
+    const char *copies = load_config(run, RESOURCE_GROUP, run->order->queue,
+                                     "errors.deadletterqueue.copy.record.enable");
+    const char *topic = strcasecmp(copies, "true") == 0 ? letters : "";
+    for (int hops = 0; *topic != 0 && hops < DELAY_CHAIN_MAX; hops++) {
+        topic = load_config(run, RESOURCE_TOPIC, topic, "delay.target");
+        if (map_get_bytes(&run->topics, topic, strlen(topic)) != NULL) {
+            return run_fail(run, WIRE_ERROR_INVALID_CONFIG,
+                            "%s needs no redrive: its delay.target sends the letters back to %s",
+                            letters, topic);
+        }
     }
-    return run->error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED || run_check(run, letters);
+    return run->error == WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED ||
+           run->error == WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION || run_check(run, letters);
 }
 
 struct run_topic *run_load_queue(struct run *run)
@@ -261,5 +270,5 @@ struct run_topic *run_load_queue(struct run *run)
             return NULL;
         }
     }
-    return check_not_forwarded(run, name) ? letters : NULL;
+    return run->order->is_dry_run || check_not_forwarded(run, name) ? letters : NULL;
 }

@@ -277,10 +277,28 @@ def test_each_admin_port_redrives_with_the_rights_of_its_user(make_cluster):
         assert ask(brokers[0], "/v1/redrive", wrong, ann).status == 400
 
 
-def test_letters_that_a_delay_topic_sends_back_are_not_redriven(scene):
-    scene.cluster.tool("topic", "configure", scene.letters.name, f"delay.target={scene.name}")
-    result = scene.run("redrive")
-    assert result.returncode == 1 and "needs no redrive" in result.stderr
+def test_letters_that_delay_topics_send_back_are_not_redriven(scene):
+    scene.queue.configure(errors_deadletterqueue_copy_record_enable="true")
+    create_topic(scene.brokers, f"{scene.name}.later", configs={"delay.target": scene.name})
+    for target in (scene.name, f"{scene.name}.later"):
+        scene.cluster.tool("topic", "configure", scene.letters.name, f"delay.target={target}")
+        result = scene.run("redrive")
+        assert result.returncode == 1 and "needs no redrive" in result.stderr
+        assert scene.run("peek", "--dead-letters").returncode == 0
+
+
+def test_a_redrive_recovers_the_job_of_a_delayed_letter_without_a_copy(scene):
+    scene.cluster.tool("topic", "configure", scene.letters.name, f"delay.target={scene.name}", "delay.ms=3600000")
+    scene.queue.send(batch(["job"]))
+    scene.reject(1)
+    scene.cluster.brokers[1].wait_for_log("forwards dead letters without key and value")
+    assert (scene.redrive(), scene.waiting()) == ((1, 0, 0), ["job"])
+
+
+def test_a_count_beyond_the_queue_holds_its_jobs_only_until_the_timeout(scene):
+    scene.queue.send(3)
+    scene.cluster.tool("consume", scene.name, "--share", scene.name, "--acknowledge", "release", "-n", 6, "--timeout-ms", 3000)
+    assert [job["attempts"] for job in scene.peek()] == [1] * 3
 
 
 def test_a_count_beyond_the_queue_releases_no_job_twice(scene):

@@ -307,6 +307,11 @@ static void start_round(struct dead_letters *round, const struct cluster_topic *
 {
     struct share_partition *share = round->share;
     round->copies_records = copies_records;
+    if (topic->rules.delays && !copies_records && share_may_log(share, "no copy")) {
+        trace_warn("a delay topic forwards dead letters without key and value: set "
+                   "errors.deadletterqueue.copy.record.enable=true; share group %.*s",
+                   share->group->id.length, share->group->id.data);
+    }
     round->needs_keys = topic->rules.needs_keys ||
                         cluster_delay_limits(share->shard->metadata, &topic->id).needs_key;
     round->is_left_out = !topic->rules.delays        ? is_of_earlier_letter

@@ -424,9 +424,12 @@ static bool read_rounds(struct member *member)
                              member->group.data) == TOOL_DONE;
         }
         bool is_stuck = member->error != WIRE_ERROR_NONE || member->assigned_count == 0;
+        /* Other workers wait for the held records. */
+        bool has_held_enough =
+            !reading->exits && member->held.count > 0 && units_monotonic_ms() >= deadline_ms;
         if (member->has_records) {
             deadline_ms = units_monotonic_ms() + admin->options->timeout_ms;
-        } else if (reading->exits && !is_stuck && !member->has_pending) {
+        } else if (has_held_enough || (reading->exits && !is_stuck && !member->has_pending)) {
             return true;
         } else if (reading->exits && units_monotonic_ms() >= deadline_ms) {
             return tool_fail("%s: %s", member->group.data, obstacle_of(member)) == TOOL_DONE;
