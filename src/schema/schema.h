@@ -48,6 +48,14 @@ enum schema_form {
      * map entry.  The records of exactly such a text count the entries in their message indexes. */
     SCHEMA_FORMER,
     SCHEMA_FORMER_NORMALIZED,
+    /* Only for Protobuf: the texts for a client whose message indexes count all map entries, or
+     * none, in whichever form it sends them. */
+    SCHEMA_COUNTED,
+    SCHEMA_COUNTED_NORMALIZED,
+    SCHEMA_UNCOUNTED,
+    SCHEMA_UNCOUNTED_NORMALIZED,
+    /* Only for Protobuf: a text that is equal for schemas that only count differently. */
+    SCHEMA_WITHOUT_PLACEHOLDERS,
 };
 
 struct schema_text {

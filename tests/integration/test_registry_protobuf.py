@@ -85,7 +85,7 @@ def descriptor_of(registry, number):
 
 def counts_entry(registry, number):
     descriptor = base64.b64decode(descriptor_of(registry, number))
-    return descriptor.rindex(b"XEntry") < descriptor.index(b"Paid")
+    return b"XEntry_" in descriptor or descriptor.rindex(b"XEntry") < descriptor.index(b"Paid")
 
 
 @pytest.mark.parametrize(("stored", "query"), [(FORMER, ""), (FORMER, "?normalize=true"), (FORMER_NORMALIZED, "?normalize=true")],
@@ -112,9 +112,27 @@ def test_an_id_of_an_earlier_release_keeps_its_indexes_and_is_found(make_cluster
             assert registry.register(subject, query=query, **body(text)) == 1, subject
     for text, counts in forms.items():
         number = registry.register("open", query=query, **body(text))
-        assert number != 1
-        assert counts_entry(registry, number) == counts
+        assert (number != 1) == counts
+        assert counts_entry(registry, number)
         assert registry.ok("POST", f"/subjects/open{query}", body(text))["id"] == number
     assert registry.get("/schemas/ids/1")["schema"] == stored
     assert registry.ok("POST", "/subjects/open", body(stored))["id"] == 1
     assert not counts_entry(registry, registry.register("fresh", **body(stored)))
+
+
+@pytest.mark.parametrize("query", ["", "?normalize=true"])
+def test_the_clients_of_go_and_javascript_get_ids_that_count_as_they_do(make_cluster, query):
+    registry = Registry(make_cluster(size=1, tls=False, registry=True).start().brokers[1])
+    store(registry, "former", FORMER, 1)
+    descriptor = descriptor_of(registry, 1)
+    uncounted = registry.register("s", query=query, **body(WITH_MAP))
+    assert "countMapEntries=true" in registry.ask("POST", f"/subjects/s{query}", body(descriptor))[1]["message"]
+    counted = registry.register("s", query=f"?countMapEntries=true&{query[1:]}", **body(WITH_MAP))
+    assert (counts_entry(registry, counted), counts_entry(registry, uncounted)) == (True, False)
+    for headers, text, number in [({}, descriptor, counted),
+                                  ({"Confluent-Client-Version": "go/2.14.1"}, WITH_MAP, counted),
+                                  ({"User-Agent": "Go-http-client/1.1"}, WITH_MAP, counted),
+                                  ({"Confluent-Client-Version": "javascript/1.9.0"}, descriptor, uncounted),
+                                  ({"User-Agent": "axios/1.7.3"}, descriptor, uncounted)]:
+        for route in ("", "/versions"):
+            assert registry.ask("POST", f"/subjects/s{route}{query}", body(text), headers)[1]["id"] == number, headers

@@ -58,6 +58,22 @@ def entries_last(file):
     return copy
 
 
+def with_placeholders(file):
+    """Returns a copy in which an empty message holds the index of each map entry that a message follows."""
+    copy = descriptor_pb2.FileDescriptorProto.FromString(file.SerializeToString())
+    for message in messages_of(copy.message_type):
+        nested = message.nested_type
+        for at in range(len(nested)):
+            if nested[at].options.map_entry:
+                nested.add().CopyFrom(nested[at])
+                nested[at].CopyFrom(descriptor_pb2.DescriptorProto(name=nested[at].name + "_"))
+        at = sum(not inner.options.map_entry for inner in nested) - 1
+        while at >= 0 and nested[at].name.endswith("Entry_"):
+            del nested[at]
+            at -= 1
+    return copy
+
+
 def served(response, name):
     file = descriptor_pb2.FileDescriptorProto.FromString(base64.b64decode(response["serialized"]))
     assert file.name == "default"
@@ -125,7 +141,7 @@ def test_wire_finds_each_message_of_our_text_at_the_index_of_its_writer(register
     lines = subprocess.run(["java", "-cp", f"{target}/classes:{target}/libraries/*", "Judge", *names], cwd=tmp_path,
                            stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()
     for line, file in zip(lines, compiled[-FILES:], strict=True):
-        assert line.split() == [word for message in messages_of(file.message_type)
+        assert line.split() == [word for message in messages_of(with_placeholders(file).message_type)
                                 for word in (message.name, *(f"{field.name}={field.number}" for field in message.field))]
 
 

@@ -41,6 +41,7 @@ struct candidate {
     /* The subject, before any version was read: */
     int64_t stamp;
     char level[32];
+    bool normalizes;
     bool is_importing;
     bool is_writable;
     bool is_lenient;
@@ -83,9 +84,9 @@ static bool read_settings(struct rest_call *call, struct candidate *candidate)
         candidate->is_importing = wire_string_equal(answer.response.mode, "IMPORT");
         candidate->is_writable = wire_string_equal(answer.response.mode, "READWRITE");
         candidate->is_lenient = wire_string_equal(answer.response.policy, "LENIENT");
-        bool normalizes =
+        candidate->normalizes =
             rest_flag(call, "normalize") || wire_string_equal(answer.response.normalize, "true");
-        candidate->form = normalizes ? SCHEMA_NORMALIZED : SCHEMA_PLAIN;
+        candidate->form = candidate->normalizes ? SCHEMA_NORMALIZED : SCHEMA_PLAIN;
     }
     registry_answer_free(&answer);
     return is_read;
@@ -177,26 +178,76 @@ static bool read_candidate(struct rest_call *call, struct candidate *candidate,
     return true;
 }
 
+/* Older versions of Confluent's clients only have the agent of their HTTP library. */
+static bool is_from(const struct rest_call *call, const char *language, const char *library)
+{
+    const char *client = page_header(call->request, "Confluent-Client-Version");
+    const char *agent = page_header(call->request, "User-Agent");
+    return client != NULL ? text_begins_with(client, language)
+                          : agent != NULL && text_begins_with(agent, library);
+}
+
+/* Two of Confluent's serializers do not count the messages that they send.  Go's sends map<,>
+ * and counts its entry.  JavaScript's sends a descriptor and counts no entry. */
+static enum schema_form form_of_client(const struct rest_call *call,
+                                       const struct candidate *candidate)
+{
+    if (schema_type_of(candidate->schema) != SCHEMA_PROTOBUF) {
+        return candidate->form;
+    }
+    if (rest_flag(call, "countMapEntries") || is_from(call, "go/", "Go-http-client/")) {
+        return candidate->normalizes ? SCHEMA_COUNTED_NORMALIZED : SCHEMA_COUNTED;
+    }
+    bool is_descriptor = strpbrk((const char *)candidate->sent.text.data, ";{") == NULL;
+    if (is_descriptor && is_from(call, "javascript/", "axios/")) {
+        return candidate->normalizes ? SCHEMA_UNCOUNTED_NORMALIZED : SCHEMA_UNCOUNTED;
+    }
+    return candidate->form;
+}
+
+static bool has_placeholders(const struct candidate *candidate)
+{
+    return candidate->schema != NULL && schema_type_of(candidate->schema) == SCHEMA_PROTOBUF &&
+           strstr(candidate->printed.data, "Entry_") != NULL;
+}
+
+/* Placeholders can take a schema beyond a limit of the parser. */
+static bool check_placeholders(struct rest_call *call, const struct candidate *candidate)
+{
+    if (!has_placeholders(candidate)) {
+        return true;
+    }
+    json_t *printed = json_copy(call->body);
+    json_object_set_new(printed, "schema", json_string(candidate->printed.data));
+    struct schema *schema = schema_source_parse(call->source, printed, &call->failure);
+    bool parses = schema != NULL;
+    json_decref(printed);
+    schema_free(schema);
+    return parses;
+}
+
 static bool parse_candidate(struct rest_call *call, struct candidate *candidate)
 {
     candidate->schema = schema_source_parse(call->source, call->body, &call->failure);
     if (candidate->schema == NULL) {
         return false;
     }
-    if (candidate->form == SCHEMA_NORMALIZED) {
+    if (candidate->normalizes) {
         candidate->content.references =
             memcpy(candidate->references, candidate->sent_references, sizeof candidate->references);
         qsort(candidate->references, (size_t)candidate->content.references_count,
               sizeof candidate->references[0], compare_references);
     }
-    candidate->printed =
-        schema_print(candidate->schema,
-                     rest_flag(call, "normalize") ? SCHEMA_NORMALIZED_BY_CLIENT : candidate->form);
+    candidate->form = form_of_client(call, candidate);
+    bool is_by_client = candidate->form == SCHEMA_NORMALIZED && rest_flag(call, "normalize");
+    candidate->printed = schema_print(candidate->schema,
+                                      is_by_client ? SCHEMA_NORMALIZED_BY_CLIENT : candidate->form);
     candidate->content.text = (struct wire_bytes){(const uint8_t *)candidate->printed.data,
                                                   (int32_t)candidate->printed.length};
-    return candidate->printed.length <= REGISTRY_TEXT_BYTES_MAX ||
-           schema_failure_set(&call->failure, REGISTRY_TOO_LARGE,
-                              "The schema exceeds 1 MiB when it is printed.");
+    return candidate->printed.length <= REGISTRY_TEXT_BYTES_MAX
+               ? check_placeholders(call, candidate)
+               : schema_failure_set(&call->failure, REGISTRY_TOO_LARGE,
+                                    "The schema exceeds 1 MiB when it is printed.");
 }
 
 static struct schema *parse_entry(struct rest_call *call,
@@ -331,7 +382,7 @@ static enum rest_step match_older(struct rest_call *call,
     }
     uint64_t key = (uint64_t)entry->id << 32 | (uint64_t)candidate->form << 24;
     _Atomic uint64_t *slot =
-        &digests[((uint32_t)entry->id + candidate->form * (DIGEST_SLOTS / 8u)) % DIGEST_SLOTS];
+        &digests[((uint32_t)entry->id + candidate->form * (DIGEST_SLOTS / 16u)) % DIGEST_SLOTS];
     uint64_t digest = atomic_load(slot);
     if ((digest ^ key) > DIGEST_TEXT_MASK) {
         struct schema *stored = parse_entry(call, entry);
@@ -382,7 +433,8 @@ static json_t *find(struct rest_call *call, const struct candidate *candidate,
                     enum registry_filter filter)
 {
     /* A former text names its own version, also when the subject has a renewed one. */
-    if (!rest_flag(call, "normalize") && is_former(candidate->schema, candidate->sent.text)) {
+    if (!rest_flag(call, "normalize") && !rest_flag(call, "countMapEntries") &&
+        is_former(candidate->schema, candidate->sent.text)) {
         json_t *found = find_exactly(call, candidate->sent, filter);
         if (found != NULL || call->failure.code != REGISTRY_UNKNOWN_SCHEMA) {
             return found;
@@ -411,8 +463,8 @@ static json_t *find(struct rest_call *call, const struct candidate *candidate,
                        call->path.subject);
     /* A version may have the text as it was sent.  A client that normalizes counts the
      * messages of the same Protobuf text in another way. */
-    bool counts_otherwise =
-        schema_type_of(candidate->schema) == SCHEMA_PROTOBUF && rest_flag(call, "normalize");
+    bool counts_otherwise = schema_type_of(candidate->schema) == SCHEMA_PROTOBUF &&
+                            (rest_flag(call, "normalize") || rest_flag(call, "countMapEntries"));
     return counts_otherwise ? NULL : find_as_sent(call, candidate, filter);
 }
 
@@ -425,13 +477,50 @@ static json_t *find_former(struct rest_call *call, const struct candidate *candi
         return NULL;
     }
     struct candidate former = *candidate;
-    former.form = candidate->form == SCHEMA_NORMALIZED ? SCHEMA_FORMER_NORMALIZED : SCHEMA_FORMER;
+    former.form = candidate->normalizes ? SCHEMA_FORMER_NORMALIZED : SCHEMA_FORMER;
     former.printed = schema_print(candidate->schema, former.form);
     former.content.text = bytes_of(former.printed.data);
     bool differs = strcmp(former.printed.data, candidate->printed.data) != 0;
     json_t *found = differs ? find(call, &former, filter) : NULL;
     memory_free(former.printed.data);
     return found;
+}
+
+/* Returns whether the subject's latest version is this Protobuf schema, apart from its order and
+ * its message indexes. */
+static bool resembles_latest(struct rest_call *call, const struct candidate *candidate)
+{
+    const struct call_registry_request request = {.action = REGISTRY_GET_VERSION,
+                                                  .subject = wire_string_from(call->path.subject),
+                                                  .version = REGISTRY_LATEST};
+    struct registry_answer answer;
+    bool is_alike =
+        rest_ask(call, &request, &answer) &&
+        wire_string_same(answer.response.entries->schema.type, candidate->content.type) &&
+        has_same_references(&answer.response.entries->schema, &candidate->content);
+    struct schema *latest = is_alike ? parse_entry(call, answer.response.entries) : NULL;
+    registry_answer_free(&answer);
+    if (latest == NULL) {
+        return false;
+    }
+    struct schema_bytes text = schema_print(latest, SCHEMA_WITHOUT_PLACEHOLDERS);
+    is_alike = prints_as(candidate->schema, SCHEMA_WITHOUT_PLACEHOLDERS, bytes_of(text.data));
+    memory_free(text.data);
+    schema_free(latest);
+    return is_alike;
+}
+
+static void explain_other_indexes(struct rest_call *call, const struct candidate *candidate)
+{
+    const struct schema_failure unknown = call->failure;
+    if (has_placeholders(candidate) && resembles_latest(call, candidate)) {
+        schema_failure_set(
+            &call->failure, REGISTRY_UNKNOWN_SCHEMA,
+            "Schema not found. This client counts map entries in its message indexes: register the "
+            "file with countMapEntries=true, or flotilla schema register --count-map-entries.");
+    } else {
+        call->failure = unknown;
+    }
 }
 
 json_t *rest_look_up(struct rest_call *call)
@@ -443,6 +532,9 @@ json_t *rest_look_up(struct rest_call *call)
                       ? find(call, &candidate, rest_filter(call))
                       : find_as_sent(call, &candidate, rest_filter(call));
         version = version != NULL ? version : find_former(call, &candidate, rest_filter(call));
+        if (version == NULL && call->failure.code == REGISTRY_UNKNOWN_SCHEMA) {
+            explain_other_indexes(call, &candidate);
+        }
     }
     candidate_free(&candidate);
     return version;
@@ -634,39 +726,23 @@ static struct call_registry_request registration_of(const struct rest_call *call
 }
 
 /* Returns whether a new version for the schema of a former one would disturb other clients: it
- * would displace another schema as the latest, or change the references that they look up. */
+ * would change the message indexes of the latest version, displace another schema as the latest,
+ * or change the references that they look up. */
 static bool must_stay(struct rest_call *call, const struct candidate *candidate,
                       const json_t *former)
 {
-    struct call_registry_request request = {.action = REGISTRY_LIST_REFERRERS,
-                                            .subject = wire_string_from(call->path.subject),
-                                            .version = member_number(former, "version")};
+    if (!prints_as(candidate->schema,
+                   candidate->normalizes ? SCHEMA_COUNTED_NORMALIZED : SCHEMA_COUNTED,
+                   candidate->content.text)) {
+        return true;
+    }
+    const struct call_registry_request request = {.action = REGISTRY_LIST_REFERRERS,
+                                                  .subject = wire_string_from(call->path.subject),
+                                                  .version = member_number(former, "version")};
     struct registry_answer answer;
     bool stays = !rest_ask(call, &request, &answer) || answer.response.entries_count > 0;
     registry_answer_free(&answer);
-    if (stays) {
-        return true;
-    }
-    request.action = REGISTRY_GET_VERSION;
-    request.version = REGISTRY_LATEST;
-    bool is_alike = rest_ask(call, &request, &answer) &&
-                    has_same_references(&answer.response.entries->schema, &candidate->content);
-    struct schema *latest = is_alike ? parse_entry(call, answer.response.entries) : NULL;
-    registry_answer_free(&answer);
-    if (latest == NULL) {
-        return true;
-    }
-    json_t *as_text = json_copy(call->body);
-    json_object_set_new(as_text, "schema", json_string(candidate->printed.data));
-    struct schema *own = schema_source_parse(call->source, as_text, &call->failure);
-    json_decref(as_text);
-    /* This form is the same for texts that only count differently. */
-    struct schema_bytes text = schema_print(latest, SCHEMA_NORMALIZED_BY_CLIENT);
-    stays = own == NULL || !prints_as(own, SCHEMA_NORMALIZED_BY_CLIENT, bytes_of(text.data));
-    memory_free(text.data);
-    schema_free(own);
-    schema_free(latest);
-    return stays;
+    return stays || !resembles_latest(call, candidate);
 }
 
 /* Takes over a former version.  Returns a new one in which all runtimes count alike, or the former

@@ -163,7 +163,8 @@ static void find_message(comparison &state, const protobuf_schema &reader,
     }
     state.add(read, written);
     for (int i = 0; i < written->nested_type_count(); i++) {
-        if (written->nested_type(i)->map_key() == nullptr) {
+        if (written->nested_type(i)->map_key() == nullptr &&
+            !protobuf_is_placeholder(written->nested_type(i))) {
             find_message(state, reader, written->nested_type(i));
         }
     }

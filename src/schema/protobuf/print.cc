@@ -6,9 +6,10 @@
  * libprotobuf's DebugString() does not serve: it moves nested messages in front of maps, and so
  * changes the message indexes by which records name their types.
  *
- * A map entry that counts in these indexes is written out if a message follows it.  Any other
- * becomes map<,> behind the nested messages.  So every runtime counts alike in a printed text, and
- * one with map<,> in front of a message comes from an earlier release.
+ * Runtimes disagree on whether map entries count in these indexes, and some refuse a written entry.
+ * So each map becomes map<,> behind the nested messages, and an entry that counts leaves an empty
+ * placeholder message.  Every runtime counts alike in such a text, and one with map<,> in front of
+ * a message comes from an earlier release.
  */
 #include "schema/protobuf/protobuf.h"
 
@@ -18,11 +19,14 @@
 
 using text_list = std::vector<std::string>;
 
+/* The map entries that count in the message indexes of the printed text. */
+enum class counting { written, all, none, not_even_placeholders };
+
 struct printer {
     const protobuf_schema &schema;
     bool normalized;
-    bool folds_all_maps;
-    bool keeps_places; /* of messages behind map<,> */
+    counting entries;
+    bool keeps_places; /* of maps among the messages; an entry that counts is written out */
     std::string text = "";
     std::string indent = "";
     size_t cost = 0;
@@ -197,19 +201,44 @@ std::string protobuf_type_name(const pb::FieldDescriptor *field)
     return field->enum_type() ? "." + field->enum_type()->full_name() : field->type_name();
 }
 
+/* Returns whether this map entry counts, and a message follows it. */
+static bool shifts_indexes(const printer &out, const pb::Descriptor *entry)
+{
+    if (out.entries != counting::all &&
+        (out.entries != counting::written || out.schema.is_hidden(entry))) {
+        return false;
+    }
+    const pb::Descriptor *outer = entry->containing_type();
+    int last = outer->nested_type_count() - 1;
+    while (last > entry->index() && outer->nested_type(last)->options().map_entry()) {
+        last--;
+    }
+    return last > entry->index();
+}
+
 /* Returns whether map<,> stands for this nested message. */
 static bool is_folded(const printer &out, const pb::Descriptor *type)
 {
-    bool is_entry = type->options().map_entry();
-    if (!is_entry || out.folds_all_maps || out.schema.is_hidden(type)) {
-        return is_entry;
+    return type->options().map_entry() && !(out.keeps_places && shifts_indexes(out, type));
+}
+
+bool protobuf_is_placeholder(const pb::Descriptor *type)
+{
+    const std::string &name = type->name();
+    return name.back() == '_' &&
+           pb::HasSuffixString(name.substr(0, name.find_last_not_of('_') + 1), "Entry") &&
+           type->containing_type() != nullptr &&
+           type->field_count() + type->nested_type_count() == 0;
+}
+
+static void print_placeholder(printer &out, const pb::Descriptor *entry)
+{
+    std::string suffix = "_";
+    while (out.schema.pool.FindFileContainingSymbol(entry->full_name() + suffix) != nullptr) {
+        suffix += "_";
     }
-    const pb::Descriptor *outer = type->containing_type();
-    int last = outer->nested_type_count() - 1;
-    while (last > type->index() && outer->nested_type(last)->options().map_entry()) {
-        last--;
-    }
-    return last == type->index();
+    out.open("message " + entry->name() + suffix);
+    out.close();
 }
 
 static void check_map_entries(const pb::Descriptor *message)
@@ -342,6 +371,9 @@ static void print_oneof(printer &out, const pb::OneofDescriptor *oneof)
 
 static void print_message(printer &out, const pb::Descriptor *message)
 {
+    if (out.entries == counting::not_even_placeholders && protobuf_is_placeholder(message)) {
+        return;
+    }
     check_map_entries(message);
     out.open("message " + message->name());
     print_options(out, message->options(), message->full_name());
@@ -355,6 +387,8 @@ static void print_message(printer &out, const pb::Descriptor *message)
                 print_message(out, message->nested_type(next));
             } else if (out.keeps_places) {
                 break;
+            } else if (shifts_indexes(out, message->nested_type(next))) {
+                print_placeholder(out, message->nested_type(next));
             }
         }
     };
@@ -432,15 +466,29 @@ static std::string print_file(printer out)
 
 std::string protobuf_print_text(const protobuf_schema &schema, schema_form form)
 {
-    bool is_former = form == SCHEMA_FORMER || form == SCHEMA_FORMER_NORMALIZED;
-    bool by_client = form == SCHEMA_NORMALIZED_BY_CLIENT;
-    bool normalized = by_client || form == SCHEMA_NORMALIZED || form == SCHEMA_FORMER_NORMALIZED;
-    return print_file({schema, normalized, is_former || (by_client && schema.was_text), is_former});
+    switch (form) {
+    case SCHEMA_NORMALIZED_BY_CLIENT:
+        return print_file(
+            {schema, true, schema.was_text ? counting::none : counting::written, false});
+    case SCHEMA_FORMER:
+    case SCHEMA_FORMER_NORMALIZED:
+        return print_file({schema, form != SCHEMA_FORMER, counting::none, true});
+    case SCHEMA_COUNTED:
+    case SCHEMA_COUNTED_NORMALIZED:
+        return print_file({schema, form != SCHEMA_COUNTED, counting::all, false});
+    case SCHEMA_UNCOUNTED:
+    case SCHEMA_UNCOUNTED_NORMALIZED:
+        return print_file({schema, form != SCHEMA_UNCOUNTED, counting::none, false});
+    case SCHEMA_WITHOUT_PLACEHOLDERS:
+        return print_file({schema, true, counting::not_even_placeholders, false});
+    default:
+        return print_file({schema, form == SCHEMA_NORMALIZED, counting::written, false});
+    }
 }
 
 std::string protobuf_print_in_place(const protobuf_schema &schema)
 {
-    return print_file({schema, false, false, true});
+    return print_file({schema, false, counting::written, true});
 }
 
 std::string protobuf_print_base64(const protobuf_schema &schema)

@@ -123,6 +123,8 @@ std::string protobuf_builtin_text(const std::string &name);
 std::string protobuf_print_text(const protobuf_schema &schema, schema_form form);
 /* Prints as SCHEMA_PLAIN does, but moves no message in front of a map. */
 std::string protobuf_print_in_place(const protobuf_schema &schema);
+/* Returns whether the message only holds the index of a map entry. */
+bool protobuf_is_placeholder(const pb::Descriptor *type);
 std::string protobuf_print_base64(const protobuf_schema &schema);
 /* Returns the type as the text has it: int32, .shop.Order, map<string, int32>. */
 std::string protobuf_type_name(const pb::FieldDescriptor *field);

@@ -88,7 +88,8 @@ std::unique_ptr<pb::Message> protobuf_unpack(const protobuf_schema &schema,
                                              const pb::Descriptor *type, std::string_view bytes,
                                              size_t &cost, size_t depth)
 {
-    if (type->options().map_entry()) { /* the linker validates only the entries that a map uses */
+    /* The linker validates only the entries that a map uses. */
+    if (type->options().map_entry() || (!bytes.empty() && protobuf_is_placeholder(type))) {
         throw refusal{type->full_name() + " is a map entry, and cannot stand alone"};
     }
     measure(type, bytes, depth, cost);

@@ -100,6 +100,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
         check_form(schema, dependency, SCHEMA_PLAIN, SCHEMA_PLAIN);
         check_form(schema, dependency, SCHEMA_SERIALIZED, SCHEMA_SERIALIZED);
         memory_free(schema_print(schema, SCHEMA_NORMALIZED_BY_CLIENT).data);
+        check_form(schema, dependency, SCHEMA_COUNTED, SCHEMA_COUNTED);
         check_form(schema, dependency, SCHEMA_NORMALIZED, SCHEMA_NORMALIZED);
         struct schema *other = parse(dependency, dependency);
         if (other != NULL) {

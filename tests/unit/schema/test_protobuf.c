@@ -187,6 +187,14 @@ static void test_messages_keep_their_indexes_among_maps(void **state)
     assert_form(text, SCHEMA_PLAIN, moved);
     assert_form(text, SCHEMA_NORMALIZED, moved);
     assert_prints(moved, moved);
+    const char *counted = PROTO3 "\nmessage M {\n  message XEntry__ {\n  }\n  message XEntry_ {\n  "
+                                 "  bool a = 1;\n  }\n  map<bool, bool> x = 1;\n}\n";
+    const char *uncounted = PROTO3
+        "\nmessage M {\n  message XEntry_ {\n    bool a = 1;\n  }\n  map<bool, bool> x = 1;\n}\n";
+    assert_form(PROTO3 "message M { map<bool, bool> x = 1; message XEntry_ { bool a = 1; } }",
+                SCHEMA_COUNTED, counted);
+    assert_prints(counted, counted);
+    assert_form(counted, SCHEMA_WITHOUT_PLACEHOLDERS, uncounted);
     /* Confluent's registry prints a map in this way. */
     assert_prints(PROTO3 "message M { repeated XEntry x = 1; message XEntry {"
                          "option map_entry = true; string key = 1; int32 value = 2; } }",
@@ -606,13 +614,18 @@ static void test_an_index_names_one_message_in_every_form(void **state)
                "bool key = 1; bool value = 2; } message A { bool a = 1; } message B {} }"};
     for (size_t is_written = 0; is_written < 2; is_written++) {
         struct schema *schema = parse(texts[is_written], NULL);
-        for (enum schema_form form = SCHEMA_PLAIN; form <= SCHEMA_NORMALIZED_BY_CLIENT; form++) {
+        for (enum schema_form form = SCHEMA_PLAIN; form <= SCHEMA_WITHOUT_PLACEHOLDERS; form++) {
             char *printed = schema_print(schema, form).data;
             struct schema *served = parse(printed, NULL);
-            bool counts = is_written && form != SCHEMA_NORMALIZED_BY_CLIENT;
+            bool counts = (is_written && form < SCHEMA_NORMALIZED_BY_CLIENT) ||
+                          (form >= SCHEMA_FORMER && form <= SCHEMA_COUNTED_NORMALIZED);
+            struct schema_reasons reasons;
+            assert_null(strstr(printed, "map_entry"));
+            assert_true(schema_reads(schema, served, &reasons) &&
+                        schema_reads(served, schema, &reasons));
             assert_record(served, "M.A", "{\"a\":true}", counts ? "\4\0\2\10\1" : "\4\0\0\10\1", 5);
             if (counts) {
-                assert_undecodable(served, BYTES("\4\0\0"), "M.XEntry is a map entry");
+                assert_undecodable(served, BYTES("\4\0\0\10\1"), "is a map entry");
             }
             schema_free(served);
             memory_free(printed);

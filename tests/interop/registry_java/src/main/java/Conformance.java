@@ -114,7 +114,8 @@ public class Conformance extends Checks {
         for (String text : List.of(file("ledger_written.proto"), file("ledger.proto"))) {
             for (boolean normalizes : List.of(false, true)) {
                 int id = new RestService(urls[0]).registerSchema(text, "PROTOBUF", List.of(), topic + "-value", normalizes).getId();
-                var counted = nestedMessages(text).stream().filter(name -> !normalizes || !name.endsWith("Entry")).toList();
+                var counted = nestedMessages(text).stream().filter(name -> !normalizes || !name.endsWith("Entry"))
+                    .map(name -> name.endsWith("Entry") ? name + "_" : name).toList();
                 expectEqual(nestedMessages(new RestService(urls[1]).getId(id).getSchemaString()), counted, "the reader's messages");
                 tool("produce", topic, "--schema", "" + id, "--message", "Ledger.Paid", "-v", "{\"paid\":5}");
                 expectEqual(tool("consume", topic, "--last", "1", "--encoding", "hex"),
