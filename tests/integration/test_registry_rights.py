@@ -189,14 +189,16 @@ def test_shared_subjects_need_no_right_on_the_cluster(make_cluster):
         assert codes("shop.proto", form="PROTOBUF") == denied
         grant(client, *(acl("ANONYMOUS", TOPIC, right, "my-orders") for right in (WRITE, DELETE, ALTER_CONFIGS)),
               acl("ANONYMOUS", TOPIC, WRITE, "bank.", PREFIXED, DENY), acl("ann", TOPIC, READ), acl("ann", TOPIC, READ, "my-orders"),
-              acl("ann", TOPIC, WRITE, "ann.", PREFIXED), acl("ann", TOPIC, WRITE, "hers.proto"), acl("ann", TOPIC, WRITE, "my-orders-us"))
+              acl("ann", TOPIC, WRITE, "ann.", PREFIXED), acl("ann", TOPIC, WRITE, "hers.proto"), acl("ann", TOPIC, WRITE, "my-orders-", PREFIXED),
+              acl("ann", TOPIC, READ, "shop", PREFIXED), acl("ann", TOPIC, READ, "my-orders-Hers"))
         for subject in ("shop.proto", "shop.Order", "other-shop.Order", "other-value", "my-orders-eu"):
             assert codes(subject) == denied, subject
         for subject in ("bank.proto", "ann.proto", "hers.proto", "shop.Order", "my-orders-shop.Other"):
             assert codes(subject, form="PROTOBUF") == denied, subject
-        assert codes("my-orders-us-shop.Order", "us-shop.Order") == denied
+        assert codes("my-orders-us-shop.Order", "us-shop.Order") == codes("my-orders-us-Sale", "us-Sale", "JSON") == denied
+        assert codes("my-orders-Hers", "Hers") == denied
         assert codes("shop.proto", form="PROTOBUF") == codes("dir%2Fmy-money.proto", form="PROTOBUF") == [200, 40301]
-        for name, form in (("shop.Order", "PROTOBUF"), ("shop-db.Order", "AVRO"), ("Sale", "JSON")):
+        for name, form in (("shop.Order", "PROTOBUF"), ("shop.db.Order", "AVRO"), ("Sale", "JSON")):
             assert codes(f"my-orders-{name}", name, form) == [200, 200]
         for path in ("/subjects/shop.proto", "/subjects/my-orders-Sale", "/config/my-orders-Sale"):
             assert api.code("DELETE", path) == 40301

@@ -62,7 +62,8 @@ static void copy_topic(char topic[REGISTRY_NAME_BYTES_MAX + 1], struct wire_stri
     }
 }
 
-/* Returns whether another user is granted the subject, or a longer topic that it may belong to. */
+/* Returns whether another user is granted the subject by a name longer than T-.  Only a writer
+ * reserves a file that has no version yet. */
 static bool is_claimed(const struct acl_table *acls, const struct rights_query *query)
 {
     const char *subject = query->shared_subject;
@@ -73,8 +74,9 @@ static bool is_claimed(const struct acl_table *acls, const struct rights_query *
         if (acl->resource_type == ACL_RESOURCE_TOPIC && acl->permission == ACL_PERMISSION_ALLOW &&
             length > own_length && length <= subject_length &&
             memcmp(subject, acl->resource_name.data, length) == 0 &&
-            (acl->pattern_type == ACL_PATTERN_PREFIXED || length == subject_length ||
-             (own_length > 0 && subject[length] == '-')) &&
+            (acl->pattern_type == ACL_PATTERN_PREFIXED || length == subject_length) &&
+            (!query->is_first_version || acl->operation == ACL_OPERATION_WRITE ||
+             acl->operation == ACL_OPERATION_ALL) &&
             !wire_string_equal(acl->principal, query->client.principal)) {
             return true;
         }
@@ -250,25 +252,26 @@ static bool names_root(const json_t *root, bool is_avro, const char *name)
     return own != NULL && strcmp(name, own) == 0;
 }
 
-/* Returns the length of T in a subject of TopicRecordNameStrategy, and otherwise 0. */
+/* Returns the length of T in a subject of TopicRecordNameStrategy, and otherwise 0.  T ends at the
+ * last hyphen, or else the sender's schema could choose whose topic the subject belongs to. */
 static size_t topic_length_of(const char *subject, const struct schema *schema)
 {
-    struct schema_bytes text = schema_print(schema, SCHEMA_PLAIN);
     const char *hyphen = strrchr(subject, '-');
+    if (hyphen == NULL) {
+        return 0;
+    }
+    struct schema_bytes text = schema_print(schema, SCHEMA_PLAIN);
+    bool is_named;
     if (schema_type_of(schema) == SCHEMA_PROTOBUF) {
-        hyphen = hyphen != NULL && names_message(text.data, hyphen + 1) ? hyphen : NULL;
+        is_named = names_message(text.data, hyphen + 1);
     } else {
         json_t *root =
             json_loadb(text.data, text.length, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
-        hyphen = strchr(subject, '-');
-        while (hyphen != NULL &&
-               !names_root(root, schema_type_of(schema) == SCHEMA_AVRO, hyphen + 1)) {
-            hyphen = strchr(hyphen + 1, '-');
-        }
+        is_named = names_root(root, schema_type_of(schema) == SCHEMA_AVRO, hyphen + 1);
         json_decref(root);
     }
     memory_free(text.data);
-    return hyphen != NULL ? (size_t)(hyphen - subject) : 0;
+    return is_named ? (size_t)(hyphen - subject) : 0;
 }
 
 bool rest_rights_check_write(struct rest_call *call, const struct schema *schema)

@@ -28,8 +28,8 @@ bool rest_rights_check(struct rest_call *call, enum acl_operation operation, con
 /* Checks Write on the call's subject.  If that is T- and the schema's full name, Write on T counts
  * too.  schema may be NULL. */
 bool rest_rights_check_write(struct rest_call *call, const struct schema *schema);
-/* Returns true when the call's subject is a .proto file that no other user's ACL names, and the
- * client is a producer of any topic. */
+/* Returns true when the call's subject is a .proto file that no other user's Write ACL names, and
+ * the client is a producer of any topic. */
 bool rest_rights_allow_first_version(struct rest_call *call);
 /* Returns the user whose quota of the registry a write uses; empty on an open registry. */
 struct wire_string rest_rights_owner(const struct page_request *request);
