@@ -131,7 +131,7 @@ size_t avro_decimal_read(const struct avro_type *type, const char *number,
 bool avro_decimal_fits(const struct avro_type *type, const uint8_t *bytes, size_t length);
 /* The bytes of 0.53 are the character 5.  Such bytes are written as escapes, which tells them
  * from an amount in quotes, such as "5", "1,50" or "N/A". */
-bool avro_looks_like_text(const char *text, size_t length);
+bool avro_looks_like_text(const uint8_t *bytes, size_t length);
 bool avro_looks_like_number(const char *text, size_t length);
 
 /* The functions of struct schema_format. */

@@ -112,8 +112,7 @@ static bool decode_bytes(struct decoder *decoder, const struct avro_type *type, 
             return true;
         }
     }
-    if (type->logical.meaning != AVRO_DECIMAL ||
-        !avro_looks_like_text((const char *)bytes, length)) {
+    if (type->logical.meaning != AVRO_DECIMAL || !avro_looks_like_text(bytes, length)) {
         decoder->next = bytes;
         return decode_text(decoder, length, false);
     }

@@ -92,14 +92,14 @@ static const char *string_of(const struct encoder *encoder, const json_t *value,
                                                    : NULL;
 }
 
-/* Lists the strings that consist of the escapes U+0020 to U+007F. */
+/* Lists the strings that consist of the escapes U+0001 to U+00FF. */
 static json_t *find_escaped(const char *json, size_t length)
 {
     json_t *found = json_object();
     for (size_t start = 0; start < length; start++) {
         size_t end = start + 1;
         while (json[start] == '"' && end + 6 < length && memcmp(json + end, "\\u00", 4) == 0 &&
-               json[end + 4] >= '2' && json[end + 4] <= '7') {
+               memcmp(json + end + 4, "00", 2) != 0) {
             end += 6;
         }
         if (end > start + 1 && json[end] == '"') {
@@ -126,7 +126,14 @@ static bool put_raw(struct encoder *encoder, const struct avro_type *type, const
     return type->kind == AVRO_BYTES || count == type->size_bytes;
 }
 
-/* Takes the characters U+0000 to U+00FF as bytes. */
+static bool put_decimal(struct encoder *encoder, const struct avro_type *type, const char *number)
+{
+    uint8_t bytes[AVRO_DECIMAL_BYTES_MAX];
+    size_t count = avro_decimal_read(type, number, bytes);
+    return count > 0 && put_raw(encoder, type, bytes, count);
+}
+
+/* Takes the characters U+0000 to U+00FF as bytes, unless they are text in place of a decimal. */
 static bool put_characters(struct encoder *encoder, const struct avro_type *type,
                            const uint8_t *text, size_t length)
 {
@@ -137,7 +144,15 @@ static bool put_characters(struct encoder *encoder, const struct avro_type *type
         fits = text[i] <= 0xc3;
         bytes[count++] = (uint8_t)(text[i] < 0x80 ? text[i] : text[i] << 6 | (text[i + 1] & 0x3f));
     }
-    fits = fits && put_raw(encoder, type, bytes, count);
+    const char *amount = (const char *)text;
+    if (fits && type->logical.meaning == AVRO_DECIMAL && !encoder->in_default &&
+        avro_looks_like_text(bytes, count) && json_object_get(encoder->escaped, amount) == NULL) {
+        /* A number whose characters fit as bytes could mean two amounts. */
+        fits = avro_looks_like_number(amount, length) && !avro_decimal_fits(type, bytes, count) &&
+               put_decimal(encoder, type, amount);
+    } else {
+        fits = fits && put_raw(encoder, type, bytes, count);
+    }
     memory_free(bytes);
     return fits;
 }
@@ -149,17 +164,8 @@ static bool put_bytes(struct encoder *encoder, const struct avro_type *type, con
     size_t length;
     const char *text = string_of(encoder, value, &length);
     const char *number = number_of(encoder, value);
-    if (meaning == AVRO_DECIMAL && text != NULL && avro_looks_like_text(text, length) &&
-        json_object_get(encoder->escaped, text) == NULL) {
-        if (!avro_looks_like_number(text, length) ||
-            avro_decimal_fits(type, (const uint8_t *)text, length)) {
-            return false; /* the text means no amount, or could mean two */
-        }
-        number = text;
-    }
     if (meaning == AVRO_DECIMAL && number != NULL) {
-        length = avro_decimal_read(type, number, bytes);
-        return length > 0 && put_raw(encoder, type, bytes, length);
+        return put_decimal(encoder, type, number);
     }
     if (meaning == AVRO_UUID && text != NULL && avro_uuid_read(text, length, bytes)) {
         return put_raw(encoder, type, bytes, type->size_bytes);

@@ -81,16 +81,21 @@ static bool take_shape(const char **text, const char *shape)
 
 /* ---- Decimals and UUIDs ---- */
 
-bool avro_looks_like_text(const char *text, size_t length)
+bool avro_looks_like_text(const uint8_t *bytes, size_t length)
 {
     bool has_digit = false;
+    bool needs_digit = false;
     for (size_t i = 0; i < length; i++) {
-        if (text[i] < ' ' || text[i] > '~') {
+        uint8_t byte = bytes[i];
+        if ((byte >= '\t' && byte <= '\r') || (byte >= 0xa0 && byte <= 0xa5)) {
+            needs_digit = true; /* white space and currency signs */
+        } else if (byte < ' ' || byte > '~') {
             return false;
         }
-        has_digit |= text[i] >= '0' && text[i] <= '9';
+        has_digit |= byte >= '0' && byte <= '9';
     }
-    return has_digit || length > 2;
+    return has_digit || (length > 2 && !needs_digit) || (length == 1 && bytes[0] == '-') ||
+           (length == 2 && memcmp(bytes, "NA", 2) == 0);
 }
 
 bool avro_looks_like_number(const char *text, size_t length)

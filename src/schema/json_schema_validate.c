@@ -140,33 +140,24 @@ static void translate_with_spaces(struct schema_output *output, const char *patt
     memory_free(wide.bytes.data);
 }
 
-/* Looks for the first bytes of the white space that RE2 lacks. */
-static bool may_have_wide_space(const char *text, size_t length)
+/* Looks in UTF-8 for the white space that RE2 lacks. */
+static bool has_wide_space(const char *text, size_t length)
 {
+    uint32_t last = 0; /* three bytes */
     bool has = false;
     for (size_t i = 0; !has && i < length; i++) {
-        uint8_t byte = (uint8_t)text[i];
-        has = byte == '\v' || byte == 0xc2 || (byte >= 0xe1 && byte <= 0xe3) || byte == 0xef;
+        last = (last << 8 | (uint8_t)text[i]) & 0xffffff;
+        has = text[i] == '\v' || (last & 0xffff) == 0xc2a0 || last == 0xe19a80 ||
+              (last >= 0xe28080 && last <= 0xe2808a) || last == 0xe280a8 || last == 0xe280a9 ||
+              last == 0xe280af || last == 0xe2819f || last == 0xe38080 || last == 0xefbbbf;
     }
     return has;
 }
 
-enum verdict walk_matches(struct walk *walk, const char *pattern, const char *text, size_t length)
+/* Returns NULL if RE2 refuses the pattern, or the walk has no steps left to compile it. */
+static struct pattern *program_of(struct walk *walk, const char *pattern, bool is_wide)
 {
-    size_t bytes = strlen(pattern);
-    if (!walk_spend(walk, bytes / PATTERN_BYTES_PER_STEP)) {
-        return VERDICT_UNKNOWN;
-    }
-    if (walk->patterns.count > PATTERNS_KEPT &&
-        walk->pattern_bytes > (size_t)PATTERNS_KEPT * PATTERN_MEMORY_BYTES_MAX) {
-        walk_end(walk);
-    }
-    /* Only texts that need it get the larger program.  Its key includes the final 0. */
-    bool is_wide = bytes <= PATTERN_BYTES_MAX &&
-                   (strstr(pattern, "\\s") != NULL || strstr(pattern, "\\S") != NULL) &&
-                   walk_spend(walk, length / PATTERN_BYTES_PER_STEP) &&
-                   may_have_wide_space(text, length);
-    bytes += is_wide;
+    size_t bytes = strlen(pattern) + is_wide; /* the key of a wide program includes the final 0 */
     struct pattern *compiled = map_get_bytes(&walk->patterns, pattern, bytes);
     if (compiled == NULL && map_get_bytes(&walk->refused_patterns, pattern, bytes) == NULL &&
         walk_spend(walk, PATTERN_COMPILE_STEPS + bytes)) {
@@ -187,6 +178,28 @@ enum verdict walk_matches(struct walk *walk, const char *pattern, const char *te
             walk_spend(walk,
                        strstr(problem, "too large") ? STEPS_PER_INSTRUCTION * INSTRUCTIONS_MAX : 0);
         }
+    }
+    return compiled;
+}
+
+enum verdict walk_matches(struct walk *walk, const char *pattern, const char *text, size_t length)
+{
+    size_t bytes = strlen(pattern);
+    if (!walk_spend(walk, bytes / PATTERN_BYTES_PER_STEP)) {
+        return VERDICT_UNKNOWN;
+    }
+    if (walk->patterns.count > PATTERNS_KEPT &&
+        walk->pattern_bytes > (size_t)PATTERNS_KEPT * PATTERN_MEMORY_BYTES_MAX) {
+        walk_end(walk);
+    }
+    /* Only texts that need it get the larger program, and only if RE2 takes its size. */
+    bool is_wide = bytes <= PATTERN_BYTES_MAX &&
+                   (strstr(pattern, "\\s") != NULL || strstr(pattern, "\\S") != NULL) &&
+                   walk_spend(walk, length / PATTERN_BYTES_PER_STEP) &&
+                   has_wide_space(text, length);
+    struct pattern *compiled = is_wide ? program_of(walk, pattern, true) : NULL;
+    if (compiled == NULL) {
+        compiled = program_of(walk, pattern, false);
     }
     if (compiled == NULL || !walk_spend(walk, 1 + length * pattern_steps(compiled) / 256)) {
         return VERDICT_UNKNOWN;
