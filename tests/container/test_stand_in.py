@@ -81,6 +81,28 @@ def test_a_file_that_cannot_be_obeyed_stops_the_start(engine, tmp_path, place, t
     assert reason in log and "hidden" not in log
 
 
+@pytest.mark.parametrize(("place", "other", "reason"), [
+    ("/mnt/shared/config/broker.properties", "", "uses SASL_SSL"),
+    ("/formatted.properties", "", "uses SASL_SSL"),
+    ("/kafka/config/server.properties", "listeners=PLAINTEXT://:9092", "asks for TLS or SASL"),
+])
+def test_a_file_in_another_folder_hides_no_security(engine, tmp_path, place, other, reason):
+    files = mounts(tmp_path, {place: "listeners=SASL_SSL://:9093", "/etc/kafka/kafka.properties": other})
+    script = "kafka-storage format -c /formatted.properties; exec /etc/kafka/docker/run"
+    assert reason in refusal(engine.start(*files, command=["bash", "-ec", script]))
+
+
+def test_the_log_names_what_is_passed_over(engine, tmp_path):
+    files = mounts(tmp_path, {
+        "/kafka/README.md": "",
+        "/opt/kafka/config/server.properties": "listener.security.protocol.map=PLAINTEXT:PLAINTEXT",
+        "/opt/kafka/config/kraft/server.properties": "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL",
+        "/opt/kafka/config/kraft/broker.properties": "listeners=SASL_SSL://:9093"})
+    log = started(engine, "--volume=data:/kafka", *files).logs()
+    for line in ("/kafka gets no data", "kraft/server.properties has no effect", "kraft/broker.properties is not read"):
+        assert line in log
+
+
 def test_a_folder_of_root_is_refused_with_the_user(engine, tmp_path):
     assert "chown -R 9092" in refusal(engine.start(f"--volume={tmp_path}:/var/lib/kafka/data"))
 
