@@ -270,5 +270,6 @@ struct run_topic *run_load_queue(struct run *run)
             return NULL;
         }
     }
-    return run->order->is_dry_run || check_not_forwarded(run, name) ? letters : NULL;
+    bool is_peek = run->order->is_dry_run && run->host->show != NULL;
+    return is_peek || check_not_forwarded(run, name) ? letters : NULL;
 }

@@ -308,7 +308,8 @@ static void start_round(struct dead_letters *round, const struct cluster_topic *
     struct share_partition *share = round->share;
     round->copies_records = copies_records;
     if (topic->rules.delays && !copies_records && share_may_log(share, "no copy")) {
-        trace_warn("a delay topic forwards dead letters without key and value: set "
+        trace_warn("a delay topic forwards dead letters without key and value: "
+                   "run flotilla queue redrive, then set "
                    "errors.deadletterqueue.copy.record.enable=true; share group %.*s",
                    share->group->id.length, share->group->id.data);
     }
