@@ -136,3 +136,6 @@ def test_the_clients_of_go_and_javascript_get_ids_that_count_as_they_do(make_clu
                                   ({"User-Agent": "axios/1.7.3"}, descriptor, uncounted)]:
         for route in ("", "/versions"):
             assert registry.ask("POST", f"/subjects/s{route}{query}", body(text), headers)[1]["id"] == number, headers
+    store(registry, "imported", WITH_MAP, 60)
+    assert [registry.ask("POST", f"/subjects/imported{route}{query}", body(WITH_MAP), {"User-Agent": "Go-http-client/1.1"})[1]["id"]
+            for route in ("", "/versions", "")] == [60, counted, counted]

@@ -30,8 +30,9 @@ static _Atomic uint64_t digests[DIGEST_SLOTS];
 
 /* The schema of a request. */
 struct candidate {
-    struct schema *schema; /* NULL: not parsed, and content is as it was sent */
-    enum schema_form form; /* in which stored schemas are compared with it */
+    struct schema *schema;        /* NULL: not parsed, and content is as it was sent */
+    enum schema_form form;        /* in which stored schemas are compared with it */
+    enum schema_form client_form; /* the same, with the message indexes of its sender */
     char *metadata;
     struct schema_bytes printed;
     struct call_registry_request_content content;
@@ -238,10 +239,10 @@ static bool parse_candidate(struct rest_call *call, struct candidate *candidate)
         qsort(candidate->references, (size_t)candidate->content.references_count,
               sizeof candidate->references[0], compare_references);
     }
-    candidate->form = form_of_client(call, candidate);
-    bool is_by_client = candidate->form == SCHEMA_NORMALIZED && rest_flag(call, "normalize");
-    candidate->printed = schema_print(candidate->schema,
-                                      is_by_client ? SCHEMA_NORMALIZED_BY_CLIENT : candidate->form);
+    candidate->client_form = form_of_client(call, candidate);
+    bool is_by_client = candidate->client_form == SCHEMA_NORMALIZED && rest_flag(call, "normalize");
+    candidate->printed = schema_print(candidate->schema, is_by_client ? SCHEMA_NORMALIZED_BY_CLIENT
+                                                                      : candidate->client_form);
     candidate->content.text = (struct wire_bytes){(const uint8_t *)candidate->printed.data,
                                                   (int32_t)candidate->printed.length};
     return candidate->printed.length <= REGISTRY_TEXT_BYTES_MAX
@@ -463,12 +464,14 @@ static json_t *find(struct rest_call *call, const struct candidate *candidate,
                        call->path.subject);
     /* A version may have the text as it was sent.  A client that normalizes counts the
      * messages of the same Protobuf text in another way. */
-    bool counts_otherwise = schema_type_of(candidate->schema) == SCHEMA_PROTOBUF &&
-                            (rest_flag(call, "normalize") || rest_flag(call, "countMapEntries"));
+    bool counts_otherwise =
+        schema_type_of(candidate->schema) == SCHEMA_PROTOBUF &&
+        (rest_flag(call, "normalize") || candidate->client_form != candidate->form);
     return counts_otherwise ? NULL : find_as_sent(call, candidate, filter);
 }
 
-/* Follows a failure of find(), and finds the version that an earlier release made of the schema. */
+/* Follows a failure of find(), and finds the version that an earlier release or another registry
+ * made of the schema. */
 static json_t *find_former(struct rest_call *call, const struct candidate *candidate,
                            enum registry_filter filter)
 {
@@ -483,6 +486,12 @@ static json_t *find_former(struct rest_call *call, const struct candidate *candi
     bool differs = strcmp(former.printed.data, candidate->printed.data) != 0;
     json_t *found = differs ? find(call, &former, filter) : NULL;
     memory_free(former.printed.data);
+    if (found == NULL && call->failure.code == REGISTRY_UNKNOWN_SCHEMA &&
+        candidate->client_form != candidate->form) {
+        struct candidate imported = *candidate;
+        imported.form = candidate->client_form;
+        found = find(call, &imported, filter);
+    }
     return found;
 }
 
@@ -517,7 +526,9 @@ static void explain_other_indexes(struct rest_call *call, const struct candidate
         schema_failure_set(
             &call->failure, REGISTRY_UNKNOWN_SCHEMA,
             "Schema not found. This client counts map entries in its message indexes: register the "
-            "file with countMapEntries=true, or flotilla schema register --count-map-entries.");
+            "file with countMapEntries=true, or flotilla schema register --count-map-entries. For "
+            "Go, "
+            "the file must declare maps in front of nested messages.");
     } else {
         call->failure = unknown;
     }

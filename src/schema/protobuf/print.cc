@@ -209,6 +209,13 @@ static bool shifts_indexes(const printer &out, const pb::Descriptor *entry)
         return false;
     }
     const pb::Descriptor *outer = entry->containing_type();
+    /* Go moves the maps to the front when it sends a text that was printed here. */
+    for (int i = out.schema.is_hidden(entry) ? outer->nested_type_count() - 1 : 0;
+         i > entry->index(); i--) {
+        if (protobuf_is_placeholder(outer->nested_type(i))) {
+            return false;
+        }
+    }
     int last = outer->nested_type_count() - 1;
     while (last > entry->index() && outer->nested_type(last)->options().map_entry()) {
         last--;

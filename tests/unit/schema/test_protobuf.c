@@ -194,6 +194,9 @@ static void test_messages_keep_their_indexes_among_maps(void **state)
     assert_form(PROTO3 "message M { map<bool, bool> x = 1; message XEntry_ { bool a = 1; } }",
                 SCHEMA_COUNTED, counted);
     assert_prints(counted, counted);
+    assert_form(PROTO3 "message M { map<bool, bool> x = 1; message XEntry__ {}"
+                       "message XEntry_ { bool a = 1; } }",
+                SCHEMA_COUNTED, counted);
     assert_form(counted, SCHEMA_WITHOUT_PLACEHOLDERS, uncounted);
     /* Confluent's registry prints a map in this way. */
     assert_prints(PROTO3 "message M { repeated XEntry x = 1; message XEntry {"
