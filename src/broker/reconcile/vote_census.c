@@ -126,7 +126,8 @@ static bool is_behind(const struct broker_shard *shard, const struct cluster_par
 {
     uint64_t raft_group_id = partition->raft_group_id;
     const struct replica_group *group = replica_group_find(shard->replicas, raft_group_id);
-    if (group == NULL || map_get(&start->behind, raft_group_id) == NULL) {
+    if (group == NULL || !replica_group_is_voter(group) ||
+        map_get(&start->behind, raft_group_id) == NULL) {
         return false;
     }
     if (replica_leadership(group).leader == 0) {
@@ -173,7 +174,7 @@ static void count_partition(struct vote_census *census, const struct broker_shar
     enum vote_state state =
         is_settled ? state_of(shard, partition->raft_group_id, start->first_new_group_id)
                    : state_in_move(shard, partition, position, start);
-    if (!is_settled && state == VOTES) {
+    if (!is_settled && state == VOTES && !is_behind(shard, partition, start)) {
         return;
     }
     if (partition->replica_count == 1) {
@@ -243,6 +244,9 @@ void vote_census_begin(struct vote_census_start *start, const struct broker_shar
                 bool is_settled = partition->states[place] == CLUSTER_REPLICA_SETTLED;
                 (void)map_put(is_settled ? &start->behind : &start->moving,
                               partition->raft_group_id, start);
+                if (partition->states[place] == CLUSTER_REPLICA_REMOVING) { /* it may still vote */
+                    (void)map_put(&start->behind, partition->raft_group_id, start);
+                }
             }
         }
     }

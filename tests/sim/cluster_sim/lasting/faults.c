@@ -211,6 +211,11 @@ static void restart_in_turn(struct fleet *fleet)
 static void return_far_behind(struct fleet *fleet)
 {
     int64_t acked[HISTORY_PARTITIONS_MAX];
+    bool
+        had_replica[HISTORY_PARTITIONS_MAX]; /* readiness waits for none that a reassignment adds */
+    for (uint32_t i = 0; i < HISTORY_PARTITIONS_MAX; i++) {
+        had_replica[i] = inspect_end_offset(victim_of(fleet), "t0", i) != INT64_MAX;
+    }
     stop_victim(fleet);
     fleet_load(fleet, 8000);
     (void)fleet_pass(fleet, 5 * FLEET_SECOND);
@@ -225,7 +230,7 @@ static void return_far_behind(struct fleet *fleet)
     fleet_start(fleet, fleet->victim);
     bool is_ready = fleet_await(fleet, is_victim_ready, 60, "readiness: a broker is not ready");
     for (uint32_t i = 0; is_ready && i < HISTORY_PARTITIONS_MAX; i++) {
-        if (inspect_end_offset(victim_of(fleet), "t0", i) <= acked[i]) {
+        if (had_replica[i] && inspect_end_offset(victim_of(fleet), "t0", i) <= acked[i]) {
             sim_world_fail(fleet->world, "readiness: the broker is ready, but t0-%u is behind", i);
         }
     }
