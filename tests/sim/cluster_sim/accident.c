@@ -5,6 +5,7 @@
 #include "cluster_sim/accident.h"
 
 #include "base/array.h"
+#include "base/crc32c.h"
 #include "base/memory.h"
 #include "broker/state/broker_process.h"
 #include "cluster_sim/cluster_sim.h"
@@ -26,9 +27,10 @@ static const char *const kind_names[KINDS] = {"missing",           "shortened", 
 /* The first wrong bytes of a segment. */
 struct sample {
     char path[PATH_SIZE];
-    size_t position;
+    /* The sample starts with the file: a refilled one can have rightful zeros at the damage.
+     */
     size_t length;
-    uint8_t bytes[SAMPLE_BYTES];
+    uint32_t crc;
 };
 
 struct paths {
@@ -99,9 +101,8 @@ static void keep_sample(struct accident *accident, const char *path, const struc
     struct sample *sample = &accident->samples[accident->sample_count++];
     size_t left = file->length_bytes - position;
     snprintf(sample->path, sizeof sample->path, "%s", path);
-    sample->position = position;
-    sample->length = left < SAMPLE_BYTES ? left : SAMPLE_BYTES;
-    memcpy(sample->bytes, file->data + position, sample->length);
+    sample->length = position + (left < SAMPLE_BYTES ? left : SAMPLE_BYTES);
+    sample->crc = crc32c(0, file->data, sample->length);
 }
 
 static void spoil(struct accident *accident, const char *path, enum kind kind)
@@ -202,8 +203,8 @@ static bool has_wrong_bytes(const struct accident *accident)
     for (size_t i = 0; !is_there && i < accident->sample_count; i++) {
         const struct sample *sample = &accident->samples[i];
         struct buf *file = sim_disk_read(host_of(accident), sample->path);
-        is_there = file != NULL && file->length_bytes >= sample->position + sample->length &&
-                   memcmp(file->data + sample->position, sample->bytes, sample->length) == 0;
+        is_there = file != NULL && file->length_bytes >= sample->length &&
+                   crc32c(0, file->data, sample->length) == sample->crc;
         buf_release(file);
     }
     return is_there;
