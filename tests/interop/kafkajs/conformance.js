@@ -338,6 +338,14 @@ async function errorTopicExists() {
   expectEqual(await admin.createTopics({ topics: [{ topic: name }] }), false, 'created again');
 }
 
+// The client retries this error, and eight random back-offs can outlast the check.
+async function errorUnknownTopic() {
+  const impatient = kafka.admin({ retry: { retries: 2 } });
+  await impatient.connect();
+  await expectError('UNKNOWN_TOPIC_OR_PARTITION', () => impatient.deleteTopics({ topics: [nameOf('nowhere')] }))
+    .finally(() => impatient.disconnect());
+}
+
 async function errorRecordTooLarge() {
   const name = await topic('small-records', { configs: { 'max.message.bytes': '10000' } });
   await expectError('MESSAGE_TOO_LARGE', () => produce(name, [{ value: Buffer.alloc(20000) }]));
@@ -390,8 +398,7 @@ const CHECKS = [
   ['admin_delete_group', adminDeleteGroup],
   ['admin_delete_records', adminDeleteRecords],
   ['error_topic_exists', errorTopicExists],
-  ['error_unknown_topic',
-    () => expectError('UNKNOWN_TOPIC_OR_PARTITION', () => admin.deleteTopics({ topics: [nameOf('nowhere')] }))],
+  ['error_unknown_topic', errorUnknownTopic],
   ['error_invalid_topic', () => expectError('INVALID_TOPIC_EXCEPTION', () => topic('bad/name'))],
   ['error_replication_factor',
     () => expectError('INVALID_REPLICATION_FACTOR', () => topic('four-replicas', { replicas: 4 }))],
