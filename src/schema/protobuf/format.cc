@@ -55,8 +55,12 @@ static void *parse(schema_text text, const schema_text *references, size_t count
         }
         bool was_text = schema->was_text;
         schema = protobuf_build({nullptr, printed.data(), printed.size()}, references, count);
+        std::string again = protobuf_print_in_place(*schema); /* refuses what print() must not */
+        if (again != printed) { /* a written map entry in an option has lost its default values */
+            schema = protobuf_build({nullptr, again.data(), again.size()}, references, count);
+            protobuf_print_in_place(*schema);
+        }
         schema->was_text = was_text;
-        protobuf_print_in_place(*schema); /* refuses now what print() must not */
     });
     return is_parsed ? schema.release() : nullptr;
 }

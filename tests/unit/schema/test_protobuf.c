@@ -229,6 +229,17 @@ static void test_normalizing_sorts_all_but_messages_and_the_default_value(void *
 static void test_custom_options_have_one_spelling(void **state)
 {
     (void)state;
+    struct schema *written =
+        parse(PROTO3 "import 'google/protobuf/descriptor.proto';"
+                     "message M { repeated XEntry x = 1; message XEntry { option map_entry = true;"
+                     "optional int32 key = 1; optional int32 value = 2; } }"
+                     "extend google.protobuf.FileOptions { M m = 5000; }"
+                     "option (m) = { x: { key: 0 value: 1 } x: { key: 1 value: 1 } };",
+              NULL);
+    char *descriptor = schema_print(written, SCHEMA_SERIALIZED).data;
+    assert_form(descriptor, SCHEMA_SERIALIZED, descriptor);
+    memory_free(descriptor);
+    schema_free(written);
     assert_prints(PROTO3
                   "import 'confluent/meta.proto'; message M { int32 f = 1 ["
                   "(confluent.field_meta).tags = 'PII', (confluent.field_meta).doc = 'd']; }",
