@@ -63,7 +63,7 @@ def judge(case, word, status, said):
         return "" if status == 0 and has_read else f"status {status}: {last_words}"
     if status == 0 or has_read:
         return "the client was not refused"
-    return "" if status > 0 and re.search(case.error, said, re.I) else f"no clear error: {last_words}"
+    return "" if status > 0 and re.search(case.error, said, re.I) else f"no clear error, status {status}: {last_words}"
 
 
 def seed(secured):

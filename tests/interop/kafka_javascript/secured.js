@@ -8,8 +8,7 @@ runRoundTrip(async (settings, topic, word) => {
   const kafka = new Kafka(settings);
   const producer = kafka.producer();
   await producer.connect();
-  await producer.send({ topic, messages: [{ value: word }] });
-  await producer.disconnect();
+  await producer.send({ topic, messages: [{ value: word }] }).finally(() => producer.disconnect());
   const consumer = kafka.consumer({ 'group.id': word, 'auto.offset.reset': 'earliest' });
   await consumer.connect();
   await consumer.subscribe({ topic });
