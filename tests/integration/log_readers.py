@@ -306,6 +306,8 @@ def backup(log, other):
     """A restore aborts an open transaction, which frees the records behind it."""
     with deleting(other, log.name):
         back_up_and_restore(log, other)
+        brokers = Brokers.of(other)
+        wait_for(lambda: list_offset(brokers, log.name, -1, committed=True) == list_offset(brokers, log.name, -1), "the abort")
         expect_copy(log, other, [each for each in log.entries if each.state == "committed"])
 
 

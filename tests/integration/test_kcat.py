@@ -23,7 +23,8 @@ def text():
 @pytest.mark.parametrize("codec", ["none", "gzip", "snappy", "lz4", "zstd"])
 def test_bytes_come_back_in_order(shared_cluster, topic_name, text, codec):
     shared_cluster.create_topic(topic_name)
-    kcat(shared_cluster, "-P", "-t", topic_name, "-X", "acks=all", "-z", codec, stdin=text)
+    # Only an idempotent producer keeps the order when it retries.
+    kcat(shared_cluster, "-P", "-t", topic_name, "-X", "enable.idempotence=true", "-z", codec, stdin=text)
     back = kcat(shared_cluster, "-C", "-e", "-q", "-o", "beginning", "-t", topic_name)
     assert hashlib.sha256(back).digest() == hashlib.sha256(text).digest()
     offsets = json.loads(shared_cluster.tool("topic", "describe", topic_name, "-o", "json").stdout)
