@@ -105,7 +105,7 @@ compare: build
 	@tools/setup interop
 	tools/run_compare --build $(BUILD)
 
-# Flotilla and Apache Kafka under the same loads; make race ROWS="..."  some of them.
+# Flotilla and Apache Kafka under the same loads; make race ROWS="..."  some of them;  ROWS=volume  needs root.
 race: everything
 	@tools/setup race
 	tools/run_comparative_bench --build $(BUILD) $(ROWS)

@@ -41,6 +41,7 @@ class Bench:
     peers: list[str]
     baseline: pathlib.Path | None  # another build of Flotilla
     kafka_configs: dict[str, int]
+    lasting_seconds: int = 60
     results: Results = dataclasses.field(default_factory=Results)
     topic_numbers: Iterator[int] = dataclasses.field(default_factory=itertools.count)
     plain_runs: dict[machine.Writers, tuple[float, float]] = dataclasses.field(default_factory=dict)  # last rate, its time

@@ -171,6 +171,23 @@ def plain_writers_megabytes(directory: pathlib.Path, seconds: float, writers: Wr
     return sum(map(len, times)) * writers.flush_bytes / max(map(sum, times)) / 1e6
 
 
+def rolling_writers_rate(directory: pathlib.Path, seconds: float, writers: Writers, file_bytes: int) -> float:
+    """Returns the bytes a second of plain writers that can go on for ever: each deletes its full file and begins another."""
+    def write(_: int) -> int:
+        written = 0
+        while not written or time.monotonic() < begin + seconds:
+            with tempfile.TemporaryFile(dir=directory, buffering=0) as file:
+                while file.tell() < file_bytes:
+                    written += file.write(block)
+                    os.fdatasync(file.fileno())
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        return written
+
+    block, begin = b"x" * writers.flush_bytes, time.monotonic()
+    with concurrent.futures.ThreadPoolExecutor(writers.files) as pool:
+        return sum(pool.map(write, range(writers.files))) / (time.monotonic() - begin)
+
+
 def paced_writer_p99_milliseconds(directory: pathlib.Path, rate: int, seconds: int) -> float:
     """Overwrites and flushes a page for all messages that are due, which is the least that a flushing broker must do."""
     latencies: list[float] = []

@@ -12,6 +12,7 @@ from usage import stage_means
 PRODUCE_VERSION, FETCH_VERSION = 7, 4
 FETCH_PARTITION_BYTES = 1 << 20  # the default of Kafka's consumer
 FETCH_BYTES = 50 << 20
+LATEST, EARLIEST = -1, -2
 
 Fields = dict[str, object]
 
@@ -55,20 +56,35 @@ class Repeater:
             {"topic": self.topic,
              "partitions": [{"partition": index, "fetch_offset": 0, "partition_max_bytes": size} for index in own]}]}
 
-    def stored_records(self) -> int:
+    def offsets(self, timestamp: int) -> dict[int, int]:
         answers = [self.ask(own, "list_offsets", 1, {"replica_id": -1, "topics": [
-            {"name": self.topic, "partitions": [{"partition_index": index, "timestamp": -1} for index in own]}]})
+            {"name": self.topic, "partitions": [{"partition_index": index, "timestamp": timestamp} for index in own]}]})
             for own in self.led.values()]
-        return sum(each["offset"] for answer in answers for each in answer["topics"][0]["partitions"])
+        return {each["partition_index"]: each["offset"] for answer in answers for each in answer["topics"][0]["partitions"]}
 
-    def repeat(self, name: str, version: int, requests: list[Fields], arguments: list[object]) -> Answer:
+    def stored_records(self) -> int:
+        return sum(self.offsets(LATEST).values())
+
+    def command(self, name: str, version: int, requests: list[Fields], arguments: list[object]) -> list[str]:
         command = [self.system.places.build / "tests/comparative_bench/bench_repeat", *arguments]
         for port, fields in zip(self.led, requests, strict=True):
             path = self.system.directory / f"{port}.request"
             path.write_bytes(Client(port).encode(name, version, **fields))
             command += [port, path]
+        return list(map(str, command))
+
+    def produce_command(self, seconds: float, bytes_max: int, connections: int = 2, depth: int = 5) -> list[str]:
+        return self.command("produce", PRODUCE_VERSION, list(map(self.produce_fields, self.led.values())),
+                            [seconds, bytes_max, connections, depth, "copy"])
+
+    def remove_requests(self) -> None:
+        """Deletes the files of a command, which a sync would add to the brokers' writes."""
+        for path in self.system.directory.glob("*.request"):
+            path.unlink()
+
+    def repeat(self, command: list[str]) -> Answer:
         machine.calm()
-        return self.system.measure(list(map(str, command)))
+        return self.system.measure(command)
 
     def counted(self, answer: Answer, count: float) -> Answer:
         if count < self.records:
@@ -82,8 +98,7 @@ class Repeater:
         stored, stages = self.stored_records(), self.system.stage_totals()
         os.sync()
         before = machine.disk_counters(self.system.directory)
-        answer = self.repeat("produce", PRODUCE_VERSION, list(map(self.produce_fields, self.led.values())),
-                             [seconds, self.system.bytes_max(), connections, depth, "copy"])
+        answer = self.repeat(self.produce_command(seconds, self.system.bytes_max(), connections, depth))
         stored = self.stored_records() - stored
         sent = self.records * sum(count * len(own) for count, own in zip(answer["responses"], self.led.values(), strict=True))
         if stored < sent:
@@ -102,6 +117,6 @@ class Repeater:
         """Reads the first megabyte of each partition again and again, from memory. The received bytes give the count."""
         for own in self.led.values():
             self.ask(own, "fetch", FETCH_VERSION, self.fetch_fields(own))
-        answer = self.repeat("fetch", FETCH_VERSION, list(map(self.fetch_fields, self.led.values())),
-                             [seconds, 0, connections, 1, "discard" if discards else "copy"])
+        answer = self.repeat(self.command("fetch", FETCH_VERSION, list(map(self.fetch_fields, self.led.values())),
+                                          [seconds, 0, connections, 1, "discard" if discards else "copy"]))
         return self.counted(answer, answer["response_bytes"] / len(self.batch) * self.records)

@@ -70,6 +70,12 @@ class Results:
     def __init__(self) -> None:
         self.figures: dict[tuple[str, str], Figure] = {}
         self.row = ""  # the row that runs
+        self.failures: list[str] = []
+
+    def fail(self, reason: str) -> None:
+        """Drops the figures of the row that runs."""
+        self.figures = {key: figure for key, figure in self.figures.items() if figure.row != self.row}
+        self.failures.append(f"The row {self.row} failed: {reason}")
 
     def add(self, work: str, unit: str, system: str, value: float, usage: Usage | None = None) -> None:
         figure = self.figures.setdefault((work, unit), Figure(work, unit, {}, self.row))

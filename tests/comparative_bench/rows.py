@@ -8,9 +8,11 @@ from collections.abc import Callable, Iterator
 import ceiling
 import machine
 import takeover
+import volume_rows
 from contest import LARGE_WRITERS, P50, P99, RATE, Bench, Topic, with_flushing, with_partitions
 from results import OURS
-from systems import Answer, Flotilla, Kafka, KafkaSpeaker, Nats, RabbitMq, System, run_generator, topic_on
+from systems import Answer, Flotilla, Kafka, KafkaSpeaker, LoadError, Nats, RabbitMq, System, run_generator, topic_on
+from tail import TailError
 
 SIZES = {100: "100 B", 1024: "1 KiB"}
 MANY_PARTITIONS = 10_000
@@ -408,12 +410,14 @@ SHARED_ROWS: dict[int, list[SharedRow]] = {
     1: [alone_100b, alone_1kib]}
 OWN_ROWS: list[Callable[[Bench], None]] = [start, limits, many, transactions, rebalance, queues, slow_jobs]
 ROW_NAMES = [row.__name__ for rows in SHARED_ROWS.values() for row in rows] + [row.__name__ for row in OWN_ROWS]
-DISK_ROWS = ["lasting", "cold", "limits"]  # these measure nothing on a memory disk
+ROW_NAMES += volume_rows.ROWS
+DISK_ROWS = ["lasting", "cold", "limits", *volume_rows.ROWS]  # these measure nothing on a memory disk
 GROUPS = {"summary": ["ceiling_100b", "ceiling_lz4", "ceiling_producers", "ceiling_reads", "produce_1kib", "idle",
                       "alone_1kib"],
           "ceiling": [row.__name__ for row in ceiling.ROWS],
           "throughput": ["produce_100b", "produce_1kib", "produce_100_partitions"],
-          "alone": ["alone_100b", "alone_1kib"]}
+          "alone": ["alone_100b", "alone_1kib"],
+          "volume": list(volume_rows.ROWS), **{name: list(rows) for name, rows in volume_rows.GROUPS.items()}}
 
 
 def run(bench: Bench, names: set[str]) -> None:
@@ -429,3 +433,11 @@ def run(bench: Bench, names: set[str]) -> None:
         if own.__name__ in names:
             bench.results.row = own.__name__
             own(bench)
+    for name in volume_rows.ROWS:
+        if name in names:
+            bench.results.row = name
+            try:
+                volume_rows.run(bench, name)
+            except (LoadError, TailError) as error:
+                bench.results.fail(str(error))
+                print(bench.results.failures[-1], flush=True)

@@ -227,7 +227,7 @@ class KafkaSpeaker(System):
 
 class Flotilla(KafkaSpeaker):
     def __init__(self, name: str, places: Places, size: int, tls: bool = False,
-                 programs: pathlib.Path | None = None) -> None:
+                 programs: pathlib.Path | None = None, shards: int = 0) -> None:
         super().__init__(name, places, size)
         self.programs = programs or places.build
         self.admins = {number: self.new_address() for number in self.addresses}
@@ -238,7 +238,7 @@ class Flotilla(KafkaSpeaker):
             keys = {"broker_id": number, "cluster_name": "race", "data_directory": self.directory / f"data{number}",
                     "kafka_listener": address, "peer_listener": self.peers[number], "admin_listener": self.admins[number],
                     "controllers": json.dumps([f"{n}@{peer}" for n, peer in self.peers.items()]),
-                    "shards": max(1, machine.CORES // size)}
+                    "shards": shards or max(1, machine.CORES // size)}
             if tls:
                 keys |= {"peer_tls_ca": self.directory / "ca.pem", "peer_tls_key": self.directory / f"broker{number}.key",
                          "peer_tls_certificate": self.directory / f"broker{number}.pem"}
