@@ -14,6 +14,8 @@
 
 #include "wire/call_registry.h"
 
+#include <string.h>
+
 #define REGISTRY_CALL_VERSION 1
 #define REGISTRY_LATEST (-1)
 #define REGISTRY_NAME_BYTES_MAX 1024 /* of a subject, and of the name of a reference */
@@ -89,6 +91,36 @@ static inline bool registry_has_own_config(const struct call_registry_response *
 static inline bool registry_action_writes(int action)
 {
     return action >= REGISTRY_REGISTER;
+}
+
+/* The companion subject S~indexes~N holds the Protobuf file that has id N in subject S, in texts
+ * with other message indexes. */
+#define REGISTRY_COMPANION_MARK "~indexes~"
+#define REGISTRY_COMPANION_DIGITS_MAX 10
+/* The most that a companion adds to the name of its subject, with a final 0. */
+#define REGISTRY_COMPANION_BYTES (sizeof REGISTRY_COMPANION_MARK + REGISTRY_COMPANION_DIGITS_MAX)
+
+struct registry_origin {
+    struct wire_string subject;
+    int32_t id;
+};
+
+/* Returns S and N of a companion.  For any other subject, returns its name and 0. */
+static inline struct registry_origin registry_origin_of(struct wire_string subject)
+{
+    int32_t end = subject.length;
+    int64_t id = 0;
+    for (int64_t unit = 1; end > 0 && subject.length - end < REGISTRY_COMPANION_DIGITS_MAX &&
+                           subject.data[end - 1] >= '0' && subject.data[end - 1] <= '9';
+         unit *= 10) {
+        id += unit * (subject.data[--end] - '0');
+    }
+    int32_t length = end - (int32_t)strlen(REGISTRY_COMPANION_MARK);
+    if (id == 0 || id > INT32_MAX || length <= 0 ||
+        memcmp(subject.data + length, REGISTRY_COMPANION_MARK, (size_t)(end - length)) != 0) {
+        return (struct registry_origin){subject, 0};
+    }
+    return (struct registry_origin){{subject.data, length}, (int32_t)id};
 }
 
 #endif

@@ -88,8 +88,14 @@ static struct wire_string setting_of(const struct registry_work *work,
     static const char *const defaults[] = {"BACKWARD", "READWRITE"};
     const struct registry_subject *own = registry_subject_find(work->table, work->request->subject);
     *is_own = own != NULL && own->settings[kind] != NULL;
+    const struct registry_origin origin = registry_origin_of(work->request->subject);
+    if (!*is_own && origin.id != 0) {
+        own = registry_subject_find(work->table, origin.subject);
+    }
     const struct registry_subject *owner =
-        *is_own ? own : registry_subject_find(work->table, wire_string_from(""));
+        own != NULL && own->settings[kind] != NULL
+            ? own
+            : registry_subject_find(work->table, wire_string_from(""));
     return wire_string_from(owner != NULL && owner->settings[kind] != NULL ? owner->settings[kind]
                                                                            : defaults[kind]);
 }

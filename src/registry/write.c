@@ -75,19 +75,57 @@ static void write_removal(struct wire_batch_writer *batch, const struct registry
     (void)registry_record_write(&record, batch);
 }
 
+/* ---- Companions ---- */
+
+/* Returns true when the request's subject is the companion of a version that exists. */
+static bool has_origin(const struct registry_work *work, bool counts_deleted)
+{
+    const struct registry_origin origin = registry_origin_of(work->request->subject);
+    const struct registry_place place = {.id = origin.id, .name = origin.subject};
+    registry_for_each(work->table, INDEX_USES, place, use)
+    {
+        if (counts_deleted || registry_is_live(work->table, use)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The texts of a companion are not compared with each other, so they need no stamp. */
+static bool is_stale(const struct registry_work *work)
+{
+    if (registry_origin_of(work->request->subject).id != 0) {
+        return !has_origin(work, false);
+    }
+    return work->request->stamp != work->response.stamp &&
+           !wire_string_equal(work->response.level, "NONE");
+}
+
+/* An import copies the deletions of its source in any order. */
+static bool check_no_origin(struct registry_work *work)
+{
+    return !has_origin(work, work->request->is_permanent) ||
+           (work->request->action == REGISTRY_DELETE_VERSION && mode_is(work, "IMPORT")) ||
+           registry_refuse(work, REGISTRY_REFERENCED,
+                           "Subject '%.*s' is a companion: delete the version that it belongs to.",
+                           TEXT(work->request->subject));
+}
+
 /* ---- References ---- */
 
-/* Returns true when a version outside the subject has the schema.  An empty subject spares none. */
+/* Returns true when a version outside the subject has the schema.  An empty subject spares none.
+ * A companion does not count, because its version has the same references. */
 static bool is_used_outside(const struct registry_table *table,
                             const struct registry_schema *schema, struct wire_string subject,
                             bool counts_deleted)
 {
-    if (subject.length == 0 || (!counts_deleted && schema->live_count == 0)) {
-        return counts_deleted || schema->live_count > 0;
+    if (!counts_deleted && schema->live_count == 0) {
+        return false;
     }
     for (const struct registry_entry *use = registry_seek(table, INDEX_USES, schema->entry.place);
          use != NULL && use->schema == schema; use = registry_next(table, INDEX_USES, use)) {
         if (!wire_string_same(use->place.name, subject) &&
+            registry_origin_of(use->place.name).id == 0 &&
             (counts_deleted || registry_is_live(table, use))) {
             return true;
         }
@@ -276,8 +314,7 @@ static void register_schema(struct registry_work *work)
                (request->version > 0 && request->version != next_version(work))) {
         (void)registry_refuse(work, REGISTRY_NOT_PERMITTED,
                               "Only the mode IMPORT takes an id or a version from the request.");
-    } else if (request->stamp != work->response.stamp &&
-               !wire_string_equal(work->response.level, "NONE")) {
+    } else if (is_stale(work)) {
         (void)registry_refuse(work, REGISTRY_STALE, "The subject has changed: try again.");
     } else if (write_version(work, choose_id(work), next_version(work))) {
         const struct registry_entry *deleted = registry_look_up(work, REGISTRY_DELETED);
@@ -312,7 +349,7 @@ static void delete_version(struct registry_work *work)
             work, request->is_permanent ? REGISTRY_VERSION_IS_LIVE : REGISTRY_VERSION_IS_DELETED,
             "Version %d of subject '%.*s' %s.", record.version, TEXT(record.subject),
             request->is_permanent ? "must be soft-deleted first" : "is soft-deleted already");
-    } else if (check_unreferenced(work, record.version)) {
+    } else if (check_no_origin(work) && check_unreferenced(work, record.version)) {
         answer_with_version(work, record.version);
         record.is_deleted = true;
         if (request->is_permanent) {
@@ -368,7 +405,7 @@ static void delete_subject(struct registry_work *work)
             is_permanent ? "must be soft-deleted first" : "is soft-deleted already");
         return;
     }
-    if (!check_unreferenced(work, 0)) {
+    if (!check_no_origin(work) || !check_unreferenced(work, 0)) {
         return;
     }
     enum registry_index index = is_permanent ? INDEX_VERSIONS : INDEX_LIVE;

@@ -56,6 +56,7 @@ enum schema_form {
     SCHEMA_UNCOUNTED_NORMALIZED,
     /* Only for Protobuf: a text that is equal for schemas that only count differently. */
     SCHEMA_WITHOUT_PLACEHOLDERS,
+    SCHEMA_WITHOUT_PLACEHOLDERS_NORMALIZED,
 };
 
 struct schema_text {

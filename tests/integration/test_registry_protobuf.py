@@ -1,5 +1,5 @@
 """The broker loads Protobuf only for the registry, finds it after an installation, and works without it.
-Ids of earlier releases keep their meaning."""
+Each client gets an id that counts message indexes as it does, and ids of earlier releases keep their meaning."""
 import base64
 import pathlib
 import shutil
@@ -28,6 +28,10 @@ message M {
 }
 """
 FORMER_NORMALIZED = FORMER.replace("  int32 n = 2;\n", "").replace("x = 1;\n", "x = 1;\n  int32 n = 2;\n")
+GO = {"Confluent-Client-Version": "go/2.14.1"}
+JAVA = {"User-Agent": "Java/17.0.15"}
+JAVASCRIPT = {"Confluent-Client-Version": "javascript/1.9.0"}
+PYTHON = {"Confluent-Client-Version": "python/2.14.0"}
 
 
 def register(broker, text, kind="PROTOBUF"):
@@ -88,54 +92,123 @@ def counts_entry(registry, number):
     return b"XEntry_" in descriptor or descriptor.rindex(b"XEntry") < descriptor.index(b"Paid")
 
 
-@pytest.mark.parametrize(("stored", "query"), [(FORMER, ""), (FORMER, "?normalize=true"), (FORMER_NORMALIZED, "?normalize=true")],
-                         ids=["plain", "respelled", "normalized"])
-def test_an_id_of_an_earlier_release_keeps_its_indexes_and_is_found(make_cluster, stored, query):
-    registry = Registry(make_cluster(size=1, tls=False, registry=True).start().brokers[1])
-    for subject in ("open", "frozen", "evolved", "referenced"):
-        store(registry, subject, stored, 1)
-    store(registry, "foreign", WITH_MAP, 2)
-    assert counts_entry(registry, 1)
-    assert not counts_entry(registry, 2)
-    descriptor = descriptor_of(registry, 1)
-    assert registry.code("POST", f"/subjects/foreign{query}", body(descriptor)) == 40403
-    assert registry.register("foreign", query=query, **body(WITH_MAP + " ")) == 2
+def id_for(registry, headers, path, sent=None):
+    status, answer = registry.ask("POST" if sent else "GET", f"/subjects/{path}", sent, headers)
+    assert (status, answer.get("version")) == (200, 1), answer
+    return answer["id"]
 
+
+def latest_for(registry, headers, subject):
+    return id_for(registry, headers, f"{subject}/versions/latest?format=serialized")
+
+
+def serializers(descriptor, query):
+    """Returns the headers of each client, its request, and whether it counts entries."""
+    return [(GO, body(WITH_MAP), True), ({"User-Agent": "Go-http-client/1.1"}, body(WITH_MAP), True),
+            (JAVASCRIPT, body(descriptor), False), ({"User-Agent": "axios/1.7.3"}, body(descriptor), False),
+            (PYTHON, body(descriptor), True), (JAVA, body(WITH_ENTRY), not query)]
+
+
+@pytest.fixture
+def cluster(make_cluster):
+    return make_cluster(size=1, tls=False, registry=True).start()
+
+
+@pytest.fixture
+def registry(cluster):
+    return Registry(cluster.brokers[1])
+
+
+@pytest.mark.parametrize(("stored", "query"),
+                         [(FORMER, ""), (FORMER, "?normalize=true"), (FORMER_NORMALIZED, "?normalize=true"), (WITH_MAP, "")],
+                         ids=["plain", "respelled", "normalized", "imported"])
+def test_an_old_id_keeps_its_indexes_and_is_found(registry, stored, query):
+    for subject in ("open", "frozen", "t-key"):
+        store(registry, subject, stored, 1)
+    assert counts_entry(registry, 1)
     registry.ok("PUT", "/mode/frozen", {"mode": "READONLY"})
-    registry.register("evolved", **body(WITH_MAP.replace("n = 2;", "n = 2; int32 more = 3;")))
-    registry.register("user", **body('syntax = "proto3"; import "m.proto"; message U { M m = 1; }',
-                                     references=[{"name": "m.proto", "subject": "referenced", "version": 1}]))
-    forms = {WITH_MAP: False, WITH_ENTRY: not query, descriptor: True}
-    for text in (*forms, stored):
-        assert registry.ok("POST", f"/subjects/open{query}", body(text))["id"] == 1
-        for subject in ("frozen", "evolved", "referenced"):
-            assert registry.register(subject, query=query, **body(text)) == 1, subject
-    for text, counts in forms.items():
-        number = registry.register("open", query=query, **body(text))
-        assert (number != 1) == counts
-        assert counts_entry(registry, number)
-        assert registry.ok("POST", f"/subjects/open{query}", body(text))["id"] == number
+    clients = serializers(descriptor_of(registry, 1), query)
+    for headers, sent, _ in clients:
+        for path in ("open", "frozen/versions", "t-key/versions"):
+            assert id_for(registry, headers, path + query, sent) == 1, path
+        assert latest_for(registry, headers, "open") == 1
+    assert registry.get("/import")["maxId"] == 1
+    for headers, sent, counts in clients:
+        number = id_for(registry, headers, f"open/versions{query}", sent)
+        assert number != 1
+        assert counts_entry(registry, number) == counts
+        assert id_for(registry, headers, f"open{query}", sent) == number
+        assert counts_entry(registry, latest_for(registry, headers, "open")) == (counts and headers != JAVA)
+    assert registry.register("open", query=query, **body(WITH_MAP)) == latest_for(registry, {}, "open") == 1
     assert registry.get("/schemas/ids/1")["schema"] == stored
-    assert registry.ok("POST", "/subjects/open", body(stored))["id"] == 1
+    assert id_for(registry, {}, "open", body(stored)) == 1
     assert not counts_entry(registry, registry.register("fresh", **body(stored)))
 
 
 @pytest.mark.parametrize("query", ["", "?normalize=true"])
-def test_the_clients_of_go_and_javascript_get_ids_that_count_as_they_do(make_cluster, query):
-    registry = Registry(make_cluster(size=1, tls=False, registry=True).start().brokers[1])
+def test_each_client_gets_an_id_that_counts_as_it_does_whoever_has_registered(registry, query):
     store(registry, "former", FORMER, 1)
-    descriptor = descriptor_of(registry, 1)
-    uncounted = registry.register("s", query=query, **body(WITH_MAP))
-    assert "countMapEntries=true" in registry.ask("POST", f"/subjects/s{query}", body(descriptor))[1]["message"]
-    counted = registry.register("s", query=f"?countMapEntries=true&{query[1:]}", **body(WITH_MAP))
-    assert (counts_entry(registry, counted), counts_entry(registry, uncounted)) == (True, False)
-    for headers, text, number in [({}, descriptor, counted),
-                                  ({"Confluent-Client-Version": "go/2.14.1"}, WITH_MAP, counted),
-                                  ({"User-Agent": "Go-http-client/1.1"}, WITH_MAP, counted),
-                                  ({"Confluent-Client-Version": "javascript/1.9.0"}, descriptor, uncounted),
-                                  ({"User-Agent": "axios/1.7.3"}, descriptor, uncounted)]:
-        for route in ("", "/versions"):
-            assert registry.ask("POST", f"/subjects/s{route}{query}", body(text), headers)[1]["id"] == number, headers
-    store(registry, "imported", WITH_MAP, 60)
-    assert [registry.ask("POST", f"/subjects/imported{route}{query}", body(WITH_MAP), {"User-Agent": "Go-http-client/1.1"})[1]["id"]
-            for route in ("", "/versions", "")] == [60, counted, counted]
+    clients = [({}, body(WITH_MAP), False), *serializers(descriptor_of(registry, 1), query)]
+    for subject, (first_headers, first_sent, _) in enumerate(clients):
+        own = id_for(registry, first_headers, f"{subject}/versions{query}", first_sent)
+        registry.ok("PUT", f"/mode/{subject}", {"mode": "READONLY"})
+        for headers, sent, counts in clients:
+            number = id_for(registry, headers, f"{subject}{query}", sent)
+            assert counts_entry(registry, number) == counts
+            assert id_for(registry, headers, f"{subject}/versions{query}", sent) == number
+            assert latest_for(registry, headers, subject) == (own if headers in ({}, JAVA, PYTHON) else number)
+            assert id_for(registry, headers, f"{subject}/versions/1") == own
+    assert registry.get("/import")["maxId"] == 3
+
+
+def test_a_map_in_another_place_needs_a_registration_but_no_version(registry):
+    own = registry.register("s", **body(HEAD + TAIL[:-1] + "map<bool, bool> x = 1; }"))
+    assert registry.get("/subjects") == ["s"]
+    assert latest_for(registry, GO, "s") == own
+    assert registry.code("POST", "/subjects/s", body(WITH_ENTRY)) == 40403
+    assert counts_entry(registry, id_for(registry, JAVA, "s/versions", body(WITH_ENTRY)))
+    assert registry.code("POST", f"/subjects/s~indexes~{own}/versions", body(WITH_MAP)) == 42208
+
+
+def test_a_companion_is_imported_and_deleted_with_its_version(registry, make_cluster):
+    registry.register("base", **body('syntax = "proto3"; message Base {}'))
+    sent = body(WITH_MAP + 'import "b.proto";', references=[{"name": "b.proto", "subject": "base", "version": 1}])
+    registry.register("s", **sent, metadata={"properties": {"owner": "shop"}})
+    number = id_for(registry, GO, "s", sent)
+    assert registry.get(f"/schemas/ids/{number}")["metadata"] == {"properties": {"owner": "shop"}}
+    before = registry.get("/subjects")
+    registry.register("s", **sent | {"schema": sent["schema"] + "message More {}"})
+    registry.ok("DELETE", "/subjects/s/versions/2")
+    assert registry.get("/subjects") == before
+
+    target = make_cluster(size=1, tls=False, registry=True).start()
+    target.tool("schema", "import", "--from", f"http://{registry.broker.registry}")
+    assert Registry(target.brokers[1]).get("/subjects") == before
+    assert id_for(Registry(target.brokers[1]), GO, "s", sent) == number
+
+    for subject in ("s", "base"):
+        registry.ok("DELETE", f"/subjects/{subject}")
+    assert registry.get("/subjects") == []
+    assert id_for(registry, GO, "s?deleted=true", sent) == number
+    for subject in ("s", "base"):
+        registry.ok("DELETE", f"/subjects/{subject}?permanent=true")
+    assert registry.get("/subjects?deleted=true") == []
+
+
+def test_validation_takes_the_companions_of_live_versions_only(cluster, registry):
+    registry.register("t-value", **body(WITH_MAP))
+    store(registry, "t-value~indexes~50", FORMER, 51)  # as an interrupted deletion leaves it
+    cluster.tool("topic", "create", "t", "-p", 1, "--config", "confluent.value.schema.validation=true")
+    for number, status in ((latest_for(registry, GO, "t-value"), 0), (51, 1)):
+        assert cluster.tool("produce", "t", "--schema", number, "-v", "{}", check=False).returncode == status
+    assert registry.code("DELETE", "/subjects/t-value/versions/2") == 40402
+    assert registry.get("/subjects") == ["t-value", "t-value~indexes~1"]
+
+
+def test_below_level_12_all_clients_get_the_text_that_older_brokers_store(make_cluster):
+    registry = Registry(make_cluster(size=1, tls=False, registry=True, founding_level=11).start().brokers[1])
+    number = registry.register("s", **body(WITH_MAP))
+    assert registry.get(f"/schemas/ids/{number}")["schema"] == FORMER
+    for headers, sent, _ in serializers(descriptor_of(registry, number), ""):
+        assert id_for(registry, headers, "s/versions", sent) == latest_for(registry, headers, "s") == number
+    assert registry.get("/subjects") == ["s"]

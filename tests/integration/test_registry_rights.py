@@ -227,6 +227,25 @@ def test_the_check_of_a_config_finds_a_wrong_listener(tmp_path, text, message):
     assert message in done.stderr + done.stdout
 
 
+def test_a_companion_has_the_rights_of_its_subject_and_a_reader_adds_nothing(as_user):
+    parts = ["map<bool, bool> x = 1;", "message A {}", "message B {}"]
+    first, moved = ({"schemaType": "PROTOBUF", "schema": 'syntax = "proto3"; message M {' + "".join(parts[i] for i in order) + "}"}
+                    for order in ((0, 1, 2), (1, 0, 2)))
+    go = {"User-Agent": "Go-http-client/1.1"}
+    with SaslClient(as_user(ADMIN).broker.kafka_port).log_in() as client:
+        grant(client, acl("producer", TOPIC, WRITE, "ledger"), acl("consumer", TOPIC, READ, "ledger"))
+    own = as_user("producer").register("ledger-value", **first)
+    companion = f"ledger-value~indexes~{own}"
+    for route in ("", "/versions"):
+        assert as_user("consumer").ask("POST", f"/subjects/ledger-value{route}", first, go)[1]["id"] != own
+    assert as_user("consumer").code("POST", "/subjects/ledger-value/versions", moved, go) == 40301
+    assert as_user("consumer").get(f"/subjects/{companion}/versions") == [1]
+    assert as_user("stranger").code("GET", f"/subjects/{companion}/versions") == 40301
+    assert companion not in as_user("stranger").get("/subjects")
+    for query in ("", "?permanent=true"):
+        as_user(ADMIN).ok("DELETE", f"/subjects/ledger-value{query}")
+
+
 def test_a_taken_port_refuses_the_start_and_no_admin_port_is_needed(make_cluster):
     broker = make_cluster(size=1, tls=False, registry=True, admin_listener="127.0.0.1:0").brokers[1]
     with socket.create_server((broker.host, broker.registry_port)):

@@ -15,17 +15,32 @@ sys.path.insert(0, str(ROOT / "tests" / "integration"))
 
 import clients  # noqa: E402
 from cluster import Cluster  # noqa: E402
+from registry_api import Registry  # noqa: E402
 
 MESSAGES = ["shop.Ledger.Paid", "shop.Ledger.Refunded"]
 LEDGER = ROOT / "tests" / "interop" / "schemas" / "ledger.proto"
 PEERS = {"go": "programs/indexes", "java": "Indexes", "javascript": "indexes.js", "python": "indexes.py"}
-COUNTED = ["--count-map-entries"]
-# The language, its action, and the options with which the tool has registered the file before.
-WRITERS = [*((language, action, None) for language in PEERS for action in ("register", "normalize")),
-           *((language, "look-up", COUNTED) for language in ("go", "java", "python")),
-           *((language, "latest", COUNTED) for language in ("go", "java", "tool")),
-           *((language, "latest", []) for language in ("java", "javascript", "tool")),
-           ("javascript", "look-up", [])]
+# Release fa1e512 stored the file in this text.
+FORMER = """syntax = "proto3";
+package shop;
+
+message Ledger {
+  map<string, string> labels = 1;
+  message Paid {
+    int64 paid = 1;
+  }
+  message Refunded {
+    int64 refunded = 1;
+  }
+}
+"""
+FORMER_ID = 1000
+# The language, its action, and the subject's past: the tool has registered the file, an earlier release has, or both.
+WRITERS = [*((language, action, "empty") for language in PEERS for action in ("register", "normalize")),
+           *((language, action, past) for language in PEERS for action in ("look-up", "latest") for past in ("tool", "old", "both")
+             if (language, action) != ("python", "latest")),  # this serializer then refuses nested messages
+           *((language, "register", "old") for language in PEERS),
+           ("tool", "latest", "tool"), ("tool", "latest", "old")]
 
 
 def run(language, *command):
@@ -73,17 +88,31 @@ def cluster(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def written(cluster):
-    """Maps a topic and a message to the record."""
+    """Maps a writer and a message to the record."""
     records = {}
-    for number, (language, action, options) in enumerate(WRITERS):
-        topic = f"{language}-{action}-{number}"
-        if options is not None:
-            cluster.tool("schema", "register", f"{topic}-value", LEDGER, *options)
-        records |= zip(((topic, message) for message in MESSAGES), write(cluster, language, topic, action), strict=True)
+    registry = Registry(cluster.brokers[1])
+    for writer in WRITERS:
+        language, action, past = writer
+        topic = "-".join(writer)
+        if past in {"old", "both"}:
+            registry.ok("PUT", f"/mode/{topic}-value", {"mode": "IMPORT"})
+            registry.register(f"{topic}-value", FORMER, schemaType="PROTOBUF", id=FORMER_ID, version=1)
+            registry.ok("DELETE", f"/mode/{topic}-value")
+        if past in {"tool", "both"}:
+            cluster.tool("schema", "register", f"{topic}-value", LEDGER)
+        records |= zip(((writer, message) for message in MESSAGES), write(cluster, language, topic, action), strict=True)
+        assert registry.get(f"/subjects/{topic}-value/versions") == [1]
     return records
+
+
+def can_agree(reader, language, action, past):
+    """Until a registration, an old id serves the same pairs as in its release."""
+    writer_counts = language != "javascript" and (language, action) != ("java", "latest")
+    return past != "old" or action == "register" or writer_counts == (reader not in {"java", "javascript"})
 
 
 @pytest.mark.parametrize("reader", [*PEERS, "tool"])
 def test_a_reader_finds_the_message_of_every_writer(cluster, written, reader):
-    found = read(cluster, reader, written.values())
-    assert [(topic, message) for (topic, _), message in zip(written, found, strict=True)] == list(written)
+    records = {key: record for key, record in written.items() if can_agree(reader, *key[0])}
+    found = read(cluster, reader, records.values())
+    assert [(writer, message) for (writer, _), message in zip(records, found, strict=True)] == list(records)

@@ -122,13 +122,14 @@ def test_descriptors_of_protoc_print_as_their_texts_do_unless_they_count_differe
         alike = [entries_last(file) == file for file in files]
         assert set(alike) == {False, True}
         for theirs, own, is_alike, file in zip(of_descriptors(probe, files, options), ours, alike, compiled[-FILES:], strict=True):
-            assert [theirs[form] == own[form] for form in ("plain", "normalized", "serialized")] == [is_alike] * 3
-            assert served(theirs, file.name) == file
+            assert [theirs[form] == own[form] for form in ("plain", "normalized")] == [is_alike] * 2
+            assert served(theirs, file.name) == served(own, file.name) == file
 
 
-def test_protoc_compiles_our_text_to_the_same_descriptor_and_we_serialize_it(ours, compiled, tmp_path):
+def test_protoc_compiles_our_text_to_the_same_descriptor_and_we_serialize_it(probe, ours, compiled, tmp_path):
     again = protoc(tmp_path, [response["plain"] for response in ours])[-FILES:]
-    for response, original, printed in zip(ours, compiled[-FILES:], again, strict=True):
+    stored = probe([request(response["plain"]) for response in ours])
+    for response, original, printed in zip(stored, compiled[-FILES:], again, strict=True):
         assert printed == entries_last(original), response["plain"]
         assert served(response, printed.name) == printed
     protoc(tmp_path, [response["normalized"] for response in ours])

@@ -2,6 +2,7 @@ admin_sources += files(
   'rest_api.c',
   'rest_call.c',
   'rest_changes.c',
+  'rest_indexes.c',
   'rest_input.c',
   'rest_reads.c',
   'rest_register.c',

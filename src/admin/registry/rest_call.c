@@ -106,6 +106,16 @@ bool rest_walk(struct rest_call *call, struct call_registry_request request, res
     return step == REST_DONE;
 }
 
+struct schema *rest_parse_entry(struct rest_call *call,
+                                const struct call_registry_response_entry *entry)
+{
+    json_t *description = schema_source_describe(call->source, entry, SCHEMA_PLAIN, &call->failure);
+    struct schema *schema =
+        description != NULL ? schema_source_parse(call->source, description, &call->failure) : NULL;
+    json_decref(description);
+    return schema;
+}
+
 json_t *rest_describe_version(struct rest_call *call,
                               const struct call_registry_response_entry *entry)
 {

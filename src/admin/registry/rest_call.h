@@ -48,6 +48,9 @@ typedef enum rest_step rest_visitor(struct rest_call *call,
  * read. */
 bool rest_walk(struct rest_call *call, struct call_registry_request request, rest_visitor *visit,
                void *context);
+/* The caller frees the schema. */
+struct schema *rest_parse_entry(struct rest_call *call,
+                                const struct call_registry_response_entry *entry);
 /* Returns the description of an entry, with subject and version. */
 json_t *rest_describe_version(struct rest_call *call,
                               const struct call_registry_response_entry *entry);

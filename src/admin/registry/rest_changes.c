@@ -5,6 +5,7 @@
  */
 #include "admin/registry/rest_call.h"
 
+#include "admin/registry/rest_indexes.h"
 #include "admin/registry/rest_rights.h"
 
 #include <ctype.h>
@@ -24,6 +25,14 @@ json_t *rest_delete(struct rest_call *call)
         json_array_append_new(versions, json_integer(answer.response.versions[i]));
     }
     registry_answer_free(&answer);
+    /* The repetition of an interrupted deletion finds nothing, but still ends its work. */
+    const struct schema_failure failure = call->failure;
+    if ((versions != NULL || failure.code / 100 == MHD_HTTP_NOT_FOUND) &&
+        !rest_indexes_sweep(call)) {
+        json_decref(versions);
+        return NULL;
+    }
+    call->failure = failure;
     json_t *result = json_incref(is_subject ? versions : json_array_get(versions, 0));
     json_decref(versions);
     return result;

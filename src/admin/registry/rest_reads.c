@@ -5,6 +5,7 @@
 #include "admin/registry/rest_call.h"
 
 #include "admin/call/shard_query.h"
+#include "admin/registry/rest_indexes.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -212,9 +213,10 @@ json_t *rest_get_version(struct rest_call *call)
 {
     const struct call_registry_request request = rest_request(call, REGISTRY_GET_VERSION);
     struct registry_answer answer;
-    json_t *version = rest_ask(call, &request, &answer)
-                          ? rest_describe_version(call, answer.response.entries)
-                          : NULL;
+    item_maker *describe =
+        request.version == REGISTRY_LATEST ? rest_indexes_describe_latest : rest_describe_version;
+    json_t *version =
+        rest_ask(call, &request, &answer) ? describe(call, answer.response.entries) : NULL;
     registry_answer_free(&answer);
     return version;
 }

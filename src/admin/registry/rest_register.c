@@ -8,6 +8,7 @@
  */
 #include "admin/registry/rest_call.h"
 
+#include "admin/registry/rest_indexes.h"
 #include "admin/registry/rest_rights.h"
 #include "base/crc32c.h"
 #include "base/memory.h"
@@ -30,9 +31,9 @@ static _Atomic uint64_t digests[DIGEST_SLOTS];
 
 /* The schema of a request. */
 struct candidate {
-    struct schema *schema;        /* NULL: not parsed, and content is as it was sent */
-    enum schema_form form;        /* in which stored schemas are compared with it */
-    enum schema_form client_form; /* the same, with the message indexes of its sender */
+    struct schema *schema; /* NULL: not parsed, and content is as it was sent */
+    enum schema_form form; /* in which stored schemas are compared with it */
+    bool has_countings;    /* the version may have an id for each way to count message indexes */
     char *metadata;
     struct schema_bytes printed;
     struct call_registry_request_content content;
@@ -46,6 +47,7 @@ struct candidate {
     bool is_importing;
     bool is_writable;
     bool is_lenient;
+    bool allows_companions;
 };
 
 static void candidate_free(struct candidate *candidate)
@@ -85,6 +87,10 @@ static bool read_settings(struct rest_call *call, struct candidate *candidate)
         candidate->is_importing = wire_string_equal(answer.response.mode, "IMPORT");
         candidate->is_writable = wire_string_equal(answer.response.mode, "READWRITE");
         candidate->is_lenient = wire_string_equal(answer.response.policy, "LENIENT");
+        /* Older brokers would refuse the ids of a companion when they validate records. */
+        candidate->allows_companions =
+            answer.response.is_extended &&
+            strlen(call->path.subject) + REGISTRY_COMPANION_BYTES <= REGISTRY_NAME_BYTES_MAX;
         candidate->normalizes =
             rest_flag(call, "normalize") || wire_string_equal(answer.response.normalize, "true");
         candidate->form = candidate->normalizes ? SCHEMA_NORMALIZED : SCHEMA_PLAIN;
@@ -179,52 +185,9 @@ static bool read_candidate(struct rest_call *call, struct candidate *candidate,
     return true;
 }
 
-/* Older versions of Confluent's clients only have the agent of their HTTP library. */
-static bool is_from(const struct rest_call *call, const char *language, const char *library)
+static enum schema_form former_form(const struct candidate *candidate)
 {
-    const char *client = page_header(call->request, "Confluent-Client-Version");
-    const char *agent = page_header(call->request, "User-Agent");
-    return client != NULL ? text_begins_with(client, language)
-                          : agent != NULL && text_begins_with(agent, library);
-}
-
-/* Two of Confluent's serializers do not count the messages that they send.  Go's sends map<,>
- * and counts its entry.  JavaScript's sends a descriptor and counts no entry. */
-static enum schema_form form_of_client(const struct rest_call *call,
-                                       const struct candidate *candidate)
-{
-    if (schema_type_of(candidate->schema) != SCHEMA_PROTOBUF) {
-        return candidate->form;
-    }
-    if (rest_flag(call, "countMapEntries") || is_from(call, "go/", "Go-http-client/")) {
-        return candidate->normalizes ? SCHEMA_COUNTED_NORMALIZED : SCHEMA_COUNTED;
-    }
-    bool is_descriptor = strpbrk((const char *)candidate->sent.text.data, ";{") == NULL;
-    if (is_descriptor && is_from(call, "javascript/", "axios/")) {
-        return candidate->normalizes ? SCHEMA_UNCOUNTED_NORMALIZED : SCHEMA_UNCOUNTED;
-    }
-    return candidate->form;
-}
-
-static bool has_placeholders(const struct candidate *candidate)
-{
-    return candidate->schema != NULL && schema_type_of(candidate->schema) == SCHEMA_PROTOBUF &&
-           strstr(candidate->printed.data, "Entry_") != NULL;
-}
-
-/* Placeholders can take a schema beyond a limit of the parser. */
-static bool check_placeholders(struct rest_call *call, const struct candidate *candidate)
-{
-    if (!has_placeholders(candidate)) {
-        return true;
-    }
-    json_t *printed = json_copy(call->body);
-    json_object_set_new(printed, "schema", json_string(candidate->printed.data));
-    struct schema *schema = schema_source_parse(call->source, printed, &call->failure);
-    bool parses = schema != NULL;
-    json_decref(printed);
-    schema_free(schema);
-    return parses;
+    return candidate->normalizes ? SCHEMA_FORMER_NORMALIZED : SCHEMA_FORMER;
 }
 
 static bool parse_candidate(struct rest_call *call, struct candidate *candidate)
@@ -239,26 +202,19 @@ static bool parse_candidate(struct rest_call *call, struct candidate *candidate)
         qsort(candidate->references, (size_t)candidate->content.references_count,
               sizeof candidate->references[0], compare_references);
     }
-    candidate->client_form = form_of_client(call, candidate);
-    bool is_by_client = candidate->client_form == SCHEMA_NORMALIZED && rest_flag(call, "normalize");
-    candidate->printed = schema_print(candidate->schema, is_by_client ? SCHEMA_NORMALIZED_BY_CLIENT
-                                                                      : candidate->client_form);
+    if (rest_indexes_matter(candidate->schema)) {
+        candidate->has_countings = candidate->allows_companions;
+        candidate->form = candidate->has_countings ? candidate->form : former_form(candidate);
+    }
+    candidate->printed = schema_print(
+        candidate->schema, candidate->has_countings ? rest_indexes_form(call, candidate->normalizes)
+                                                    : candidate->form);
     candidate->content.text = (struct wire_bytes){(const uint8_t *)candidate->printed.data,
                                                   (int32_t)candidate->printed.length};
     return candidate->printed.length <= REGISTRY_TEXT_BYTES_MAX
-               ? check_placeholders(call, candidate)
+               ? !candidate->has_countings || rest_indexes_check(call, candidate->printed.data)
                : schema_failure_set(&call->failure, REGISTRY_TOO_LARGE,
                                     "The schema exceeds 1 MiB when it is printed.");
-}
-
-static struct schema *parse_entry(struct rest_call *call,
-                                  const struct call_registry_response_entry *entry)
-{
-    json_t *description = schema_source_describe(call->source, entry, SCHEMA_PLAIN, &call->failure);
-    struct schema *schema =
-        description != NULL ? schema_source_parse(call->source, description, &call->failure) : NULL;
-    json_decref(description);
-    return schema;
 }
 
 /* ---- Look-up ---- */
@@ -318,13 +274,6 @@ static bool prints_as(const struct schema *schema, enum schema_form form, struct
     return is_same;
 }
 
-/* Returns whether an earlier release printed the text, and runtimes count differently in it. */
-static bool is_former(const struct schema *stored, struct wire_bytes text)
-{
-    return schema_type_of(stored) == SCHEMA_PROTOBUF && prints_as(stored, SCHEMA_FORMER, text) &&
-           !prints_as(stored, SCHEMA_PLAIN, text);
-}
-
 static enum rest_step match_respelled(struct rest_call *call,
                                       const struct call_registry_response_entry *entry,
                                       void *context)
@@ -339,7 +288,7 @@ static enum rest_step match_respelled(struct rest_call *call,
         !(resolves || has_same_references(&entry->schema, &candidate->content))) {
         return REST_GO_ON;
     }
-    struct schema *stored = parse_entry(call, entry);
+    struct schema *stored = rest_parse_entry(call, entry);
     if (stored == NULL) { /* a text that does not parse equals no other */
         return call->failure.code < REGISTRY_STORE_FAILED ? REST_GO_ON : REST_FAILED;
     }
@@ -347,10 +296,7 @@ static enum rest_step match_respelled(struct rest_call *call,
     if (stored == NULL) {
         return REST_GO_ON;
     }
-    bool wants_former =
-        candidate->form == SCHEMA_FORMER || candidate->form == SCHEMA_FORMER_NORMALIZED;
-    bool is_same = prints_as(stored, candidate->form, candidate->content.text) &&
-                   is_former(stored, entry->schema.text) == wants_former;
+    bool is_same = prints_as(stored, candidate->form, candidate->content.text);
     schema_free(stored);
     if (is_same) {
         json_decref(search->found);
@@ -386,7 +332,7 @@ static enum rest_step match_older(struct rest_call *call,
         &digests[((uint32_t)entry->id + candidate->form * (DIGEST_SLOTS / 16u)) % DIGEST_SLOTS];
     uint64_t digest = atomic_load(slot);
     if ((digest ^ key) > DIGEST_TEXT_MASK) {
-        struct schema *stored = parse_entry(call, entry);
+        struct schema *stored = rest_parse_entry(call, entry);
         if (stored == NULL) {
             return call->failure.code < REGISTRY_STORE_FAILED ? REST_GO_ON : REST_FAILED;
         }
@@ -430,17 +376,9 @@ static json_t *find_as_sent(struct rest_call *call, const struct candidate *cand
 }
 
 /* Returns the highest version of the subject with the candidate's schema. */
-static json_t *find(struct rest_call *call, const struct candidate *candidate,
-                    enum registry_filter filter)
+static json_t *find_printed(struct rest_call *call, const struct candidate *candidate,
+                            enum registry_filter filter)
 {
-    /* A former text names its own version, also when the subject has a renewed one. */
-    if (!rest_flag(call, "normalize") && !rest_flag(call, "countMapEntries") &&
-        is_former(candidate->schema, candidate->sent.text)) {
-        json_t *found = find_exactly(call, candidate->sent, filter);
-        if (found != NULL || call->failure.code != REGISTRY_UNKNOWN_SCHEMA) {
-            return found;
-        }
-    }
     struct search search = {.candidate = candidate,
                             .found = find_exactly(call, candidate->content, filter)};
     if (search.found != NULL || call->failure.code != REGISTRY_UNKNOWN_SCHEMA) {
@@ -462,76 +400,45 @@ static json_t *find(struct rest_call *call, const struct candidate *candidate,
     }
     schema_failure_set(&call->failure, REGISTRY_UNKNOWN_SCHEMA, "Schema not found in subject '%s'.",
                        call->path.subject);
-    /* A version may have the text as it was sent.  A client that normalizes counts the
-     * messages of the same Protobuf text in another way. */
-    bool counts_otherwise =
-        schema_type_of(candidate->schema) == SCHEMA_PROTOBUF &&
-        (rest_flag(call, "normalize") || candidate->client_form != candidate->form);
-    return counts_otherwise ? NULL : find_as_sent(call, candidate, filter);
+    return find_as_sent(call, candidate, filter);
 }
 
-/* Follows a failure of find(), and finds the version that an earlier release or another registry
- * made of the schema. */
-static json_t *find_former(struct rest_call *call, const struct candidate *candidate,
-                           enum registry_filter filter)
+/* Does the same whatever the message indexes are.  An imported or older subject may have the file
+ * in several versions, so the closest form comes first. */
+static json_t *find(struct rest_call *call, const struct candidate *candidate,
+                    enum registry_filter filter)
 {
-    if (call->failure.code != REGISTRY_UNKNOWN_SCHEMA || candidate->schema == NULL ||
-        schema_type_of(candidate->schema) != SCHEMA_PROTOBUF) {
-        return NULL;
+    if (!candidate->has_countings) {
+        return find_printed(call, candidate, filter);
     }
-    struct candidate former = *candidate;
-    former.form = candidate->normalizes ? SCHEMA_FORMER_NORMALIZED : SCHEMA_FORMER;
-    former.printed = schema_print(candidate->schema, former.form);
-    former.content.text = bytes_of(former.printed.data);
-    bool differs = strcmp(former.printed.data, candidate->printed.data) != 0;
-    json_t *found = differs ? find(call, &former, filter) : NULL;
-    memory_free(former.printed.data);
-    if (found == NULL && call->failure.code == REGISTRY_UNKNOWN_SCHEMA &&
-        candidate->client_form != candidate->form) {
-        struct candidate imported = *candidate;
-        imported.form = candidate->client_form;
-        found = find(call, &imported, filter);
+    const enum schema_form forms[] = {candidate->form, former_form(candidate),
+                                      candidate->normalizes ? SCHEMA_WITHOUT_PLACEHOLDERS_NORMALIZED
+                                                            : SCHEMA_WITHOUT_PLACEHOLDERS};
+    bool counts_entries = !prints_as(candidate->schema, forms[2], candidate->content.text);
+    json_t *found = NULL;
+    for (size_t i = counts_entries ? 0 : 1; i < sizeof forms / sizeof forms[0]; i++) {
+        struct candidate other = *candidate;
+        other.form = forms[i];
+        other.printed = schema_print(
+            candidate->schema, i == 0 ? rest_indexes_form(call, candidate->normalizes) : forms[i]);
+        other.content.text = bytes_of(other.printed.data);
+        found = find_printed(call, &other, filter);
+        memory_free(other.printed.data);
+        if (found != NULL || call->failure.code != REGISTRY_UNKNOWN_SCHEMA) {
+            break;
+        }
     }
     return found;
 }
 
-/* Returns whether the subject's latest version is this Protobuf schema, apart from its order and
- * its message indexes. */
-static bool resembles_latest(struct rest_call *call, const struct candidate *candidate)
+/* Takes over a version or NULL, and gives it the id for the candidate's sender. */
+static json_t *adapt(struct rest_call *call, const struct candidate *candidate, json_t *version,
+                     enum rest_occasion occasion)
 {
-    const struct call_registry_request request = {.action = REGISTRY_GET_VERSION,
-                                                  .subject = wire_string_from(call->path.subject),
-                                                  .version = REGISTRY_LATEST};
-    struct registry_answer answer;
-    bool is_alike =
-        rest_ask(call, &request, &answer) &&
-        wire_string_same(answer.response.entries->schema.type, candidate->content.type) &&
-        has_same_references(&answer.response.entries->schema, &candidate->content);
-    struct schema *latest = is_alike ? parse_entry(call, answer.response.entries) : NULL;
-    registry_answer_free(&answer);
-    if (latest == NULL) {
-        return false;
-    }
-    struct schema_bytes text = schema_print(latest, SCHEMA_WITHOUT_PLACEHOLDERS);
-    is_alike = prints_as(candidate->schema, SCHEMA_WITHOUT_PLACEHOLDERS, bytes_of(text.data));
-    memory_free(text.data);
-    schema_free(latest);
-    return is_alike;
-}
-
-static void explain_other_indexes(struct rest_call *call, const struct candidate *candidate)
-{
-    const struct schema_failure unknown = call->failure;
-    if (has_placeholders(candidate) && resembles_latest(call, candidate)) {
-        schema_failure_set(
-            &call->failure, REGISTRY_UNKNOWN_SCHEMA,
-            "Schema not found. This client counts map entries in its message indexes: register the "
-            "file with countMapEntries=true, or flotilla schema register --count-map-entries. For "
-            "Go, "
-            "the file must declare maps in front of nested messages.");
-    } else {
-        call->failure = unknown;
-    }
+    const struct rest_offer offer = {candidate->schema, candidate->content, candidate->normalizes,
+                                     occasion};
+    return version != NULL && candidate->has_countings ? rest_indexes_adapt(call, version, &offer)
+                                                       : version;
 }
 
 json_t *rest_look_up(struct rest_call *call)
@@ -539,13 +446,10 @@ json_t *rest_look_up(struct rest_call *call)
     struct candidate candidate;
     json_t *version = NULL;
     if (read_candidate(call, &candidate, REGISTRY_LIVE_OR_DELETED)) {
-        version = parse_candidate(call, &candidate)
-                      ? find(call, &candidate, rest_filter(call))
-                      : find_as_sent(call, &candidate, rest_filter(call));
-        version = version != NULL ? version : find_former(call, &candidate, rest_filter(call));
-        if (version == NULL && call->failure.code == REGISTRY_UNKNOWN_SCHEMA) {
-            explain_other_indexes(call, &candidate);
-        }
+        version =
+            parse_candidate(call, &candidate)
+                ? adapt(call, &candidate, find(call, &candidate, rest_filter(call)), REST_LOOKED_UP)
+                : find_as_sent(call, &candidate, rest_filter(call));
     }
     candidate_free(&candidate);
     return version;
@@ -587,7 +491,7 @@ static enum rest_step compare(struct rest_call *call,
     if (strcmp(level, "NONE") == 0) {
         return REST_DONE;
     }
-    struct schema *stored = parse_entry(call, entry);
+    struct schema *stored = rest_parse_entry(call, entry);
     if (stored == NULL && call->failure.code < REGISTRY_STORE_FAILED) {
         const struct schema_failure cause = call->failure;
         schema_failure_set(
@@ -736,65 +640,29 @@ static struct call_registry_request registration_of(const struct rest_call *call
     return request;
 }
 
-/* Returns whether a new version for the schema of a former one would disturb other clients: it
- * would change the message indexes of the latest version, displace another schema as the latest,
- * or change the references that they look up. */
-static bool must_stay(struct rest_call *call, const struct candidate *candidate,
-                      const json_t *former)
-{
-    if (!prints_as(candidate->schema,
-                   candidate->normalizes ? SCHEMA_COUNTED_NORMALIZED : SCHEMA_COUNTED,
-                   candidate->content.text)) {
-        return true;
-    }
-    const struct call_registry_request request = {.action = REGISTRY_LIST_REFERRERS,
-                                                  .subject = wire_string_from(call->path.subject),
-                                                  .version = member_number(former, "version")};
-    struct registry_answer answer;
-    bool stays = !rest_ask(call, &request, &answer) || answer.response.entries_count > 0;
-    registry_answer_free(&answer);
-    return stays || !resembles_latest(call, candidate);
-}
-
-/* Takes over a former version.  Returns a new one in which all runtimes count alike, or the former
- * one when rights, the mode or a limit allow no other. */
-static json_t *renew(struct rest_call *call, const struct candidate *candidate, json_t *former)
-{
-    const struct call_registry_request request = registration_of(call);
-    if (request.id > 0 || request.version > 0 || must_stay(call, candidate, former)) {
-        return former;
-    }
-    json_t *version = add_version(call, candidate, request, false);
-    if (version == NULL && call->failure.code != REGISTRY_STALE) {
-        return former;
-    }
-    json_decref(former);
-    return version;
-}
-
 static json_t *register_candidate(struct rest_call *call, struct candidate *candidate)
 {
     const struct call_registry_request request = registration_of(call);
     if (candidate->is_importing && request.id > 0) { /* any text; its bytes make the GUID */
         return add_version(call, candidate, request, false);
     }
+    if (registry_origin_of(request.subject).id != 0) {
+        schema_failure_set(&call->failure, REGISTRY_INVALID_SUBJECT,
+                           "Only the registry and an import add to a companion subject.");
+        return NULL;
+    }
     /* Serializers register at every start, also with the right to read alone. */
     bool is_parsed = parse_candidate(call, candidate);
     json_t *found = is_parsed ? find(call, candidate, REGISTRY_LIVE)
                               : find_as_sent(call, candidate, REGISTRY_LIVE);
-    if (found == NULL) {
-        found = find_former(call, candidate, REGISTRY_LIVE);
-        if (found != NULL && satisfies(found, &request)) {
-            return renew(call, candidate, found);
-        }
-    }
     if (found != NULL ? satisfies(found, &request) : !is_unknown(call)) {
-        return found;
+        return is_parsed && request.id <= 0 ? adapt(call, candidate, found, REST_REGISTERED_AGAIN)
+                                            : found;
     }
     json_decref(found);
-    return is_parsed ? add_version(call, candidate, request,
-                                   call->failure.code == REGISTRY_UNKNOWN_SUBJECT)
-                     : NULL;
+    bool is_new = call->failure.code == REGISTRY_UNKNOWN_SUBJECT;
+    json_t *added = is_parsed ? add_version(call, candidate, request, is_new) : NULL;
+    return adapt(call, candidate, added, REST_REGISTERED_FIRST);
 }
 
 json_t *rest_check_import(struct rest_call *call)

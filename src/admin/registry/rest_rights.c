@@ -52,7 +52,7 @@ struct wire_string rest_rights_owner(const struct page_request *request)
 static void copy_topic(char topic[REGISTRY_NAME_BYTES_MAX + 1], struct wire_string subject)
 {
     static const char *const suffixes[] = {"-key", "-value"};
-    size_t length = wire_string_bytes(subject);
+    size_t length = wire_string_bytes(registry_origin_of(subject).subject);
     for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++) {
         size_t suffix_length = strlen(suffixes[i]);
         if (length > suffix_length && length <= REGISTRY_NAME_BYTES_MAX &&
@@ -184,7 +184,8 @@ static struct rights_query *query_about(const struct rest_call *call, enum acl_o
     copy_topic(query->items[0].topic, wire_string_from(subject));
     if (*query->items[0].topic == '\0' && operation != ACL_OPERATION_DESCRIBE &&
         operation != ACL_OPERATION_ALTER) {
-        snprintf(query->shared_subject, sizeof query->shared_subject, "%s", subject);
+        snprintf(query->shared_subject, sizeof query->shared_subject, "%.*s",
+                 registry_origin_of(wire_string_from(subject)).subject.length, subject);
     }
     return query;
 }

@@ -11,6 +11,7 @@
 #include "broker/state/broker_shard.h"
 #include "registry/registry.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,6 +21,8 @@ struct listing {
     struct wire_schema_id *ids; /* the number and the GUID of each version; sorted when complete */
     size_t count;
     size_t capacity;
+    bool has_protobuf;
+    size_t own_count; /* of the sorted ids in front of the companions'; 0 until these are listed */
 };
 
 struct subject {
@@ -94,7 +97,22 @@ static void ask(struct subject *subject, struct wire_string after_subject, int32
                                             .filter = REGISTRY_LIVE,
                                             .after_subject = after_subject,
                                             .after_number = after_number};
+    char prefix[REGISTRY_NAME_BYTES_MAX + 1];
+    if (subject->running.own_count > 0) {
+        snprintf(prefix, sizeof prefix, "%s" REGISTRY_COMPANION_MARK, subject->name);
+        request.action = REGISTRY_LIST_SCHEMAS;
+        request.subject = wire_string_from(prefix);
+    }
     subject->shard->hooks->call_registry(subject->shard, &request, take_page, subject);
+}
+
+static bool accompanies_live_version(const struct subject *subject, struct wire_string name)
+{
+    const struct registry_origin origin = registry_origin_of(name);
+    const struct wire_schema_id id = wire_schema_id_of_number(origin.id);
+    return wire_string_equal(origin.subject, subject->name) &&
+           bsearch(&id, subject->running.ids, subject->running.own_count, sizeof id, compare_ids) !=
+               NULL;
 }
 
 static void take_page(void *context, const struct call_registry_response *page)
@@ -105,11 +123,20 @@ static void take_page(void *context, const struct call_registry_response *page)
         end_listing(subject, page->message.length > 0 ? page->message : wire_string_from("failed"));
         return;
     }
+    struct listing *listing = &subject->running;
     for (int32_t i = 0; i < page->entries_count; i++) {
-        add_version(&subject->running, page->entries[i].id, &page->entries[i].guid);
+        const struct call_registry_response_entry *entry = &page->entries[i];
+        if (listing->own_count == 0 || accompanies_live_version(subject, entry->subject)) {
+            add_version(listing, entry->id, &entry->guid);
+            listing->has_protobuf |= wire_string_equal(entry->schema.type, "PROTOBUF");
+        }
     }
     if (page->has_more) {
         ask(subject, page->after_subject, page->after_number);
+    } else if (listing->has_protobuf && listing->own_count == 0) {
+        qsort(listing->ids, listing->count, sizeof *listing->ids, compare_ids);
+        listing->own_count = listing->count;
+        ask(subject, wire_string_from(""), 0);
     } else {
         end_listing(subject, wire_string_from(NULL));
     }

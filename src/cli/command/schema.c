@@ -15,7 +15,6 @@
 #define FILE_OPTIONS \
     {"--type", 0, "avro|protobuf|json", "the format (default: by .avsc, .proto or .json)"}, \
     {"--reference", 0, "NAME=SUBJECT[:VERSION]", "a schema that this one uses; repeat it for more"}, \
-    {"--count-map-entries", 0, NULL, "Protobuf: count maps in message indexes, as protoc does"}, \
     {"--normalize", 0, NULL, "ignore differences of spelling and order"}
 /* clang-format on */
 
@@ -238,10 +237,9 @@ static json_t *post(struct call *call, const char *root)
         json_decref(found);
     }
     json_t *response = registry_http_ask(
-        &call->registry, "POST", call->schema, "%s/%s/versions%s?verbose=true&normalize=%s%s", root,
+        &call->registry, "POST", call->schema, "%s/%s/versions%s?verbose=true&normalize=%s", root,
         call->segment.text, call->version,
-        tool_has_flag(call->options, "--normalize") ? "true" : "false",
-        tool_has_flag(call->options, "--count-map-entries") ? "&countMapEntries=true" : "");
+        tool_has_flag(call->options, "--normalize") ? "true" : "false");
     if (response == NULL) {
         fail(call);
     }

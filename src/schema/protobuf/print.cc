@@ -9,7 +9,7 @@
  * Runtimes disagree on whether map entries count in these indexes, and some refuse a written entry.
  * So each map becomes map<,> behind the nested messages, and an entry that counts leaves an empty
  * placeholder message.  Every runtime counts alike in such a text, and one with map<,> in front of
- * a message comes from an earlier release.
+ * a message comes from an earlier release or an import.
  */
 #include "schema/protobuf/protobuf.h"
 
@@ -487,7 +487,9 @@ std::string protobuf_print_text(const protobuf_schema &schema, schema_form form)
     case SCHEMA_UNCOUNTED_NORMALIZED:
         return print_file({schema, form != SCHEMA_UNCOUNTED, counting::none, false});
     case SCHEMA_WITHOUT_PLACEHOLDERS:
-        return print_file({schema, true, counting::not_even_placeholders, false});
+    case SCHEMA_WITHOUT_PLACEHOLDERS_NORMALIZED:
+        return print_file(
+            {schema, form != SCHEMA_WITHOUT_PLACEHOLDERS, counting::not_even_placeholders, false});
     default:
         return print_file({schema, form == SCHEMA_NORMALIZED, counting::written, false});
     }
@@ -503,16 +505,6 @@ std::string protobuf_print_base64(const protobuf_schema &schema)
     pb::FileDescriptorProto file;
     schema.file->CopyTo(&file);
     schema.file->CopyJsonNameTo(&file); /* as protoc does; some runtimes rely on it */
-    /* Readers of a descriptor count every entry, so those that must not count go to the end. */
-    protobuf_visit(file, file.package(), [&](pb::Message &part, const std::string &name) {
-        if (auto *message = dynamic_cast<pb::DescriptorProto *>(&part)) {
-            auto &nested = *message->mutable_nested_type();
-            std::stable_partition(nested.pointer_begin(), nested.pointer_end(), [&](auto *inner) {
-                return schema.is_former ||
-                       schema.hidden_entries.count(name + "." + inner->name()) == 0;
-            });
-        }
-    });
     std::string text;
     pb::Base64Escape(file.SerializePartialAsString(), &text);
     return text;

@@ -45,11 +45,6 @@ struct protobuf_schema {
     {
         return type->options().map_entry() && hidden_entries.count(type->full_name()) != 0;
     }
-    /* Returns whether message indexes count this message. */
-    bool counts(const pb::Descriptor *type) const
-    {
-        return is_former || !is_hidden(type);
-    }
 };
 
 struct refusal {

@@ -174,41 +174,81 @@ static int read_index(byte_reader &input)
     return input.ReadVarint32(&zigzag) && zigzag % 2 == 0 ? static_cast<int>(zigzag / 2) : INT_MAX;
 }
 
-/* An index beyond the counted messages comes from a writer that counts hidden entries too. */
-static const pb::Descriptor *nested_at(const protobuf_schema &schema, const pb::Descriptor *outer,
-                                       int index)
+/* A message that the indexes of a payload may name, and the bytes behind them. */
+struct reading {
+    const pb::Descriptor *type; /* nullptr: none */
+    std::string_view bytes;
+};
+
+static reading read_indexes(const protobuf_schema &schema, std::string_view payload,
+                            bool counts_maps)
 {
-    for (int i = 0, counted = 0; i < outer->nested_type_count(); i++) {
-        if (schema.counts(outer->nested_type(i)) && counted++ == index) {
-            return outer->nested_type(i);
+    byte_reader input(payload);
+    int count = read_index(input);
+    int index = count > 0 ? read_index(input) : 0;
+    const pb::Descriptor *type =
+        index < schema.file->message_type_count() ? schema.file->message_type(index) : nullptr;
+    for (int level = 1; type != nullptr && level < count; level++) {
+        const pb::Descriptor *outer = type;
+        type = nullptr;
+        index = read_index(input);
+        for (int i = 0; type == nullptr && i < outer->nested_type_count(); i++) {
+            if ((counts_maps || !schema.is_hidden(outer->nested_type(i))) && index-- == 0) {
+                type = outer->nested_type(i);
+            }
         }
     }
-    return outer->nested_type(index);
+    return {type, payload.substr(input.CurrentPosition())};
 }
 
-/* Returns the message that the indexes name, and takes them off the payload. */
+static bool has_unknown_fields(pb::Message &message)
+{
+    bool has_any = !message.GetReflection()->GetUnknownFields(message).empty();
+    for_each_child(message, [&](pb::Message &child) { has_any |= has_unknown_fields(child); });
+    return has_any;
+}
+
+enum class fit { none, with_unknown_fields, whole };
+
+static fit fit_of(const protobuf_schema &schema, const pb::Descriptor *type, std::string_view bytes)
+{
+    if (type == nullptr) {
+        return fit::none;
+    }
+    try {
+        size_t cost = 0;
+        std::unique_ptr<pb::Message> message = protobuf_unpack(schema, type, bytes, cost);
+        protobuf_check_required(*message);
+        return has_unknown_fields(*message) ? fit::with_unknown_fields : fit::whole;
+    } catch (const refusal &refused) {
+        if (refused.is_limit) {
+            throw;
+        }
+        return fit::none;
+    }
+}
+
+/* Returns the message that the indexes name, and takes them off the payload.  Writers count in two
+ * ways under an imported text.  Its map entries count unless the payload fits better without. */
 static const pb::Descriptor *take_indexes(const protobuf_schema &schema, std::string_view &payload)
 {
-    const pb::FileDescriptor *file = schema.file;
-    byte_reader input(payload);
-    const pb::Descriptor *type = nullptr;
-    int count = read_index(input);
-    for (int level = 0; level == 0 || level < count; level++) {
-        int index = count > 0 ? read_index(input) : 0;
-        if (index < (type ? type->nested_type_count() : file->message_type_count())) {
-            type = type ? nested_at(schema, type, index) : file->message_type(index);
-            continue;
-        }
-        /* The serializer of KafkaJS writes no indexes, so its payloads begin with a field. */
-        bool has_no_indexes =
-            payload.empty() || wire::GetTagFieldNumber(static_cast<uint8_t>(payload[0])) > 0;
-        if (has_no_indexes && file->message_type_count() > 0) {
-            return file->message_type(0);
-        }
-        throw refusal{"the message indexes of the payload name no message of the schema"};
+    reading chosen = read_indexes(schema, payload, true);
+    reading other = schema.is_former ? chosen : read_indexes(schema, payload, false);
+    if (other.type != nullptr && other.type != chosen.type &&
+        fit_of(schema, other.type, other.bytes) > fit_of(schema, chosen.type, chosen.bytes)) {
+        chosen = other;
     }
-    payload.remove_prefix(input.CurrentPosition());
-    return type;
+    if (chosen.type != nullptr) {
+        payload = chosen.bytes;
+        return chosen.type;
+    }
+    /* The serializer of KafkaJS writes no indexes, so its payloads begin with a field. */
+    bool has_no_indexes =
+        payload.empty() || wire::GetTagFieldNumber(static_cast<uint8_t>(payload[0])) > 0;
+    if (has_no_indexes && schema.file->message_type_count() > 0) {
+        return schema.file->message_type(0);
+    }
+    throw refusal{"the message indexes of the payload name no message of the schema"};
 }
 
 const pb::Descriptor *protobuf_message_of(const protobuf_schema &schema, std::string_view payload)
@@ -216,7 +256,7 @@ const pb::Descriptor *protobuf_message_of(const protobuf_schema &schema, std::st
     return take_indexes(schema, payload);
 }
 
-static std::string indexes_of(const protobuf_schema &schema, const pb::Descriptor *type)
+static std::string indexes_of(const pb::Descriptor *type)
 {
     auto zigzag = [](int number) {
         uint8_t bytes[5];
@@ -226,11 +266,7 @@ static std::string indexes_of(const protobuf_schema &schema, const pb::Descripto
     std::string indexes;
     int count = 0;
     for (; type != nullptr; type = type->containing_type(), count++) {
-        int index = type->index();
-        for (int i = 0; type->containing_type() != nullptr && i < type->index(); i++) {
-            index -= !schema.counts(type->containing_type()->nested_type(i));
-        }
-        indexes.insert(0, zigzag(index));
+        indexes.insert(0, zigzag(type->index()));
     }
     return indexes == zigzag(0) ? indexes : zigzag(count) + indexes;
 }
@@ -313,5 +349,5 @@ std::string protobuf_encode(const protobuf_schema &schema, const char *message,
     check_convertible(schema);
     check_nesting(json);
     std::string bytes = convert(schema, type, std::string(json), true);
-    return indexes_of(schema, type) + repack(schema, type, bytes, false);
+    return indexes_of(type) + repack(schema, type, bytes, false);
 }

@@ -126,6 +126,34 @@ static void a_cut_snapshot_is_refused(void **state)
 
 /* ---- Rules ---- */
 
+static void a_companion_follows_its_version(void **state)
+{
+    struct desk *desk = *state;
+    struct call_registry_request_reference reference = {S("n"), S("a"), 1, 1};
+    const char *name = "b~indexes~2";
+    REGISTER(OK, "a", desk_avro("1"));
+    REGISTER(STALE, name, referring("3", &reference));
+    REGISTER(OK, "b", referring("2", &reference));
+    EXPECT(OK, SET_MODE, .subject = S("b"), .setting = S("READONLY"));
+    REGISTER(NOT_PERMITTED, name, referring("3", &reference));
+    EXPECT(OK, SET_MODE, .subject = S("b"));
+    REGISTER(OK, name, referring("3", &reference));
+    for (int is_permanent = 0; is_permanent < 2; is_permanent++) {
+        EXPECT(REFERENCED, DELETE_SUBJECT, .subject = S(name), .is_permanent = is_permanent);
+        EXPECT(REFERENCED, DELETE_VERSION, .subject = S(name), .version = 1,
+               .is_permanent = is_permanent);
+        EXPECT(OK, DELETE_SUBJECT, .subject = S("b"), .is_permanent = is_permanent);
+        EXPECT(OK, DELETE_SUBJECT, .subject = S("a"), .is_permanent = is_permanent);
+        desk_check_replicas(desk, desk->log_count);
+        EXPECT(OK, DELETE_SUBJECT, .subject = S(name), .is_permanent = is_permanent);
+    }
+    static const char *const ordinary[] = {"~indexes~2", "b~indexes~", "b~indexes~9999999999",
+                                           "b-indexes-2"};
+    for (size_t i = 0; i < sizeof ordinary / sizeof ordinary[0]; i++) {
+        REGISTER(OK, ordinary[i], desk_avro("1"));
+    }
+}
+
 static void a_change_of_the_subject_makes_a_check_stale(void **state)
 {
     struct desk *desk = *state;
@@ -470,6 +498,7 @@ int main(void)
         TEST(records_have_the_format_of_confluent),
         TEST(foreign_and_broken_records_change_nothing),
         TEST(a_cut_snapshot_is_refused),
+        TEST(a_companion_follows_its_version),
         TEST(a_change_of_the_subject_makes_a_check_stale),
         TEST(a_subject_inherits_the_settings_that_it_lacks),
         TEST(modes_decide_who_may_write),

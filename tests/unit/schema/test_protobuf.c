@@ -598,7 +598,7 @@ static void test_records_carry_the_indexes_of_their_message(void **state)
     assert_record(schema, "p.A", "{\"theId\":\"7\",\"list\":[1,2],\"at\":\"1970-01-01T00:00:09Z\"}",
                   BYTES("\0\x08\x07\x12\x02\x01\x02\x2a\x02\x08\x09"));
     assert_record(schema, "B", "{\"m\":{\"k\":true}}", BYTES("\2\2\x0a\x05\x0a\x01k\x10\x01"));
-    assert_record(schema, "B.C", "{\"b\":\"/w==\"}", BYTES("\4\2\0\x0a\x01\xff"));
+    assert_record(schema, "B.C", "{\"b\":\"/w==\"}", BYTES("\4\2\2\x0a\x01\xff"));
     assert_record(schema, NULL, "{\"any\":{\"@type\":\"type.googleapis.com/p.A\",\"theId\":\"1\"}}",
                   BYTES("\0\x32\x1d\x0a\x17type.googleapis.com/p.A\x12\x02\x08\x01"));
     /* Equal keys must give equal bytes, to reach the same partition. */
@@ -628,10 +628,12 @@ static void test_an_index_names_one_message_in_every_form(void **state)
                "bool key = 1; bool value = 2; } message A { bool a = 1; } message B {} }"};
     for (size_t is_written = 0; is_written < 2; is_written++) {
         struct schema *schema = parse(texts[is_written], NULL);
-        for (enum schema_form form = SCHEMA_PLAIN; form <= SCHEMA_WITHOUT_PLACEHOLDERS; form++) {
+        for (enum schema_form form = SCHEMA_PLAIN; form <= SCHEMA_WITHOUT_PLACEHOLDERS_NORMALIZED;
+             form++) {
             char *printed = schema_print(schema, form).data;
             struct schema *served = parse(printed, NULL);
-            bool counts = (is_written && form < SCHEMA_NORMALIZED_BY_CLIENT) ||
+            bool counts = form == SCHEMA_SERIALIZED ||
+                          (is_written && form < SCHEMA_NORMALIZED_BY_CLIENT) ||
                           (form >= SCHEMA_FORMER && form <= SCHEMA_COUNTED_NORMALIZED);
             struct schema_reasons reasons;
             assert_null(strstr(printed, "map_entry"));
@@ -661,6 +663,22 @@ static void test_a_text_of_an_earlier_release_counts_its_maps(void **state)
     assert_record(served, "M.A", "{\"a\":true}", BYTES("\4\0\2\10\1"));
     schema_free(served);
     memory_free(descriptor);
+    schema_free(schema);
+}
+
+static void test_the_payload_decides_how_an_imported_text_counts(void **state)
+{
+    (void)state;
+    struct schema *schema = parse(PROTO3 "message M { map<bool, bool> x = 1;"
+                                         "message A { bool a = 1; message D { bool d = 1; } }"
+                                         "message B { bool b = 1; bool c = 2; } }",
+                                  NULL);
+    assert_record(schema, "M.A", "{\"a\":true}", BYTES("\4\0\2\10\1"));
+    assert_record(schema, "M.B", "{\"b\":true}", BYTES("\4\0\4\10\1"));
+    assert_string_equal(schema_message_of(schema, BYTES("\4\0\0\10\1")), "M.A");
+    assert_string_equal(schema_message_of(schema, BYTES("\4\0\2\20\1")), "M.B");
+    assert_string_equal(schema_message_of(schema, BYTES("\4\0\2\30\1")), "M.A");
+    assert_string_equal(schema_message_of(schema, BYTES("\6\0\0\0\10\1")), "M.A.D");
     schema_free(schema);
 }
 
@@ -773,6 +791,7 @@ int main(void)
         cmocka_unit_test(test_fields_labels_and_oneofs),
         cmocka_unit_test(test_packages_and_imported_messages_are_compared),
         cmocka_unit_test(test_records_carry_the_indexes_of_their_message),
+        cmocka_unit_test(test_the_payload_decides_how_an_imported_text_counts),
         cmocka_unit_test(test_wrong_records_are_refused),
         cmocka_unit_test(test_records_beyond_a_limit_are_refused),
         cmocka_unit_test(test_the_longest_chain_of_messages_fits_the_stack),

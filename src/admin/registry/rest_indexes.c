@@ -1,0 +1,409 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * rest_indexes.c -- see rest_indexes.h.
+ */
+#include "admin/registry/rest_indexes.h"
+
+#include "admin/registry/rest_rights.h"
+#include "base/memory.h"
+#include "base/text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define NAME_BYTES (REGISTRY_NAME_BYTES_MAX + REGISTRY_COMPANION_BYTES)
+
+/* ---- Clients ---- */
+
+/* Older versions of Confluent's clients only have the agent of their HTTP library. */
+static bool is_from(const struct rest_call *call, const char *language, const char *library)
+{
+    const char *client = page_header(call->request, "Confluent-Client-Version");
+    const char *agent = page_header(call->request, "User-Agent");
+    return client != NULL ? text_begins_with(client, language)
+                          : agent != NULL && text_begins_with(agent, library);
+}
+
+static bool is_from_go(const struct rest_call *call)
+{
+    return is_from(call, "go/", "Go-http-client/");
+}
+
+static bool is_from_javascript(const struct rest_call *call)
+{
+    return is_from(call, "javascript/", "axios/");
+}
+
+static const char *sent_text(const struct rest_call *call)
+{
+    return json_string_value(json_object_get(call->body, "schema"));
+}
+
+static bool sends_descriptor(const struct rest_call *call)
+{
+    return strpbrk(sent_text(call), ";{") == NULL;
+}
+
+static bool is_by_hand(const struct rest_call *call)
+{
+    return !is_from_go(call) && !sends_descriptor(call) &&
+           strstr(sent_text(call), "map_entry") == NULL;
+}
+
+/* Two of Confluent's serializers do not count the messages that they send.  Go's sends map<,>
+ * and counts its entry.  JavaScript's sends a descriptor and counts no entry. */
+enum schema_form rest_indexes_form(const struct rest_call *call, bool normalizes)
+{
+    if (is_from_go(call)) {
+        return normalizes ? SCHEMA_COUNTED_NORMALIZED : SCHEMA_COUNTED;
+    }
+    if (sends_descriptor(call) && is_from_javascript(call)) {
+        return normalizes ? SCHEMA_UNCOUNTED_NORMALIZED : SCHEMA_UNCOUNTED;
+    }
+    if (rest_flag(call, "normalize")) {
+        return SCHEMA_NORMALIZED_BY_CLIENT;
+    }
+    return normalizes ? SCHEMA_NORMALIZED : SCHEMA_PLAIN;
+}
+
+/* ---- Printed texts ---- */
+
+bool rest_indexes_matter(const struct schema *schema)
+{
+    if (schema_type_of(schema) != SCHEMA_PROTOBUF) {
+        return false;
+    }
+    char *text = schema_print(schema, SCHEMA_PLAIN).data;
+    bool has_both = strstr(text, "  map<") != NULL && strstr(text, "  message ") != NULL;
+    memory_free(text);
+    return has_both;
+}
+
+bool rest_indexes_check(struct rest_call *call, const char *text)
+{
+    if (strstr(text, "Entry_") == NULL) {
+        return true;
+    }
+    json_t *printed = json_copy(call->body);
+    json_object_set_new(printed, "schema", json_string(text));
+    struct schema *schema = schema_source_parse(call->source, printed, &call->failure);
+    bool parses = schema != NULL;
+    json_decref(printed);
+    schema_free(schema);
+    return parses;
+}
+
+/* Takes the lines up to the next that opens a message.  Returns that line, or an empty one. */
+static struct wire_string take_message(struct wire_string *text)
+{
+    static const char word[] = "message ";
+    const char *end;
+    while (text->length > 0 && (end = memchr(text->data, '\n', (size_t)text->length)) != NULL) {
+        const struct wire_string line = {text->data, (int32_t)(end - text->data)};
+        *text = (struct wire_string){end + 1, text->length - line.length - 1};
+        const char *start = line.data;
+        while (*start == ' ') {
+            start++;
+        }
+        if ((size_t)(end - start) > strlen(word) && memcmp(start, word, strlen(word)) == 0) {
+            return line;
+        }
+    }
+    return wire_string_from("");
+}
+
+/* Returns whether two prints have the same messages in the same order. */
+static bool count_alike(struct wire_string text, const char *other_text)
+{
+    struct wire_string other = wire_string_from(other_text);
+    struct wire_string line;
+    do {
+        line = take_message(&text);
+        if (!wire_string_same(line, take_message(&other))) {
+            return false;
+        }
+    } while (line.length > 0);
+    return true;
+}
+
+static struct wire_string text_of(const struct call_registry_response_entry *entry)
+{
+    return (struct wire_string){(const char *)entry->schema.text.data, entry->schema.text.length};
+}
+
+/* Spares most stored texts the parser. */
+static bool mentions_map(struct wire_string text)
+{
+    for (int32_t i = 0; i + 3 <= text.length; i++) {
+        if (memcmp(text.data + i, "map", 3) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- A version and its companion ---- */
+
+struct origin {
+    const struct call_registry_response_entry *entry;
+    struct schema *schema;
+    char *plain;
+    char *uncounted;
+    bool is_foreign;   /* imported, or stored by an earlier release */
+    bool is_ambiguous; /* with map<,> in front of a message, where runtimes count differently */
+    char companion[NAME_BYTES];
+};
+
+/* The caller frees the origin in every case. */
+static bool origin_read(struct rest_call *call, struct origin *origin,
+                        const struct call_registry_response_entry *entry)
+{
+    *origin = (struct origin){.entry = entry, .schema = rest_parse_entry(call, entry)};
+    if (origin->schema == NULL) {
+        return false;
+    }
+    origin->plain = schema_print(origin->schema, SCHEMA_PLAIN).data;
+    char *counted = schema_print(origin->schema, SCHEMA_COUNTED).data;
+    origin->uncounted = schema_print(origin->schema, SCHEMA_WITHOUT_PLACEHOLDERS).data;
+    origin->is_foreign = !wire_string_equal(text_of(entry), origin->plain);
+    origin->is_ambiguous = strcmp(origin->plain, counted) != 0;
+    memory_free(counted);
+    snprintf(origin->companion, sizeof origin->companion, "%s" REGISTRY_COMPANION_MARK "%d",
+             call->path.subject, entry->id);
+    return true;
+}
+
+static void origin_free(struct origin *origin)
+{
+    schema_free(origin->schema);
+    memory_free(origin->plain);
+    memory_free(origin->uncounted);
+}
+
+struct choice {
+    const struct origin *origin;
+    const char *text;
+    bool is_alike;
+    json_t *found;
+};
+
+static enum rest_step consider(struct rest_call *call,
+                               const struct call_registry_response_entry *entry, void *context)
+{
+    struct choice *choice = context;
+    if (count_alike(text_of(entry), choice->text) != choice->is_alike) {
+        return REST_GO_ON;
+    }
+    struct call_registry_response_entry shown = *choice->origin->entry;
+    shown.id = entry->id;
+    shown.guid = entry->guid;
+    shown.schema = entry->schema;
+    choice->found = rest_describe_version(call, &shown);
+    return choice->found != NULL ? REST_DONE : REST_FAILED;
+}
+
+/* Describes the version with its first text that counts like the given one, or unlike it. */
+static json_t *choose(struct rest_call *call, const struct origin *origin, const char *text,
+                      bool is_alike)
+{
+    if (!origin->is_ambiguous && count_alike(wire_string_from(origin->plain), text) == is_alike) {
+        return rest_describe_version(call, origin->entry);
+    }
+    struct choice choice = {origin, text, is_alike, NULL};
+    const struct call_registry_request request = {
+        .action = REGISTRY_LIST_VERSIONS,
+        .subject = wire_string_from(origin->companion),
+        .filter = origin->entry->is_deleted ? REGISTRY_LIVE_OR_DELETED : REGISTRY_LIVE,
+        .with_texts = true};
+    if (rest_walk(call, request, consider, &choice) ? choice.found == NULL
+                                                    : call->failure.code < REGISTRY_STORE_FAILED) {
+        schema_failure_set(&call->failure, REGISTRY_UNKNOWN_SCHEMA,
+                           "Schema not found. Version %d has its maps in other places among the "
+                           "nested messages: register the file of this client.",
+                           origin->entry->version);
+    }
+    return choice.found;
+}
+
+static bool is_missing(const struct rest_call *call, const json_t *chosen)
+{
+    return chosen == NULL && call->failure.code == REGISTRY_UNKNOWN_SCHEMA;
+}
+
+/* Serves a client that has not told where its maps are. */
+static json_t *choose_by_rule(struct rest_call *call, const struct origin *origin, bool counts)
+{
+    json_t *chosen = choose(call, origin, origin->uncounted, !counts);
+    return is_missing(call, chosen) ? rest_describe_version(call, origin->entry) : chosen;
+}
+
+/* Python's serializer sends only top-level messages with the latest version, so any id serves. */
+json_t *rest_indexes_describe_latest(struct rest_call *call,
+                                     const struct call_registry_response_entry *entry)
+{
+    bool counts = is_from_go(call);
+    bool follows_text = is_from(call, "java/", "Java/");
+    if (!(counts || follows_text || is_from_javascript(call)) ||
+        !wire_string_equal(entry->schema.type, schema_type_name(SCHEMA_PROTOBUF)) ||
+        !mentions_map(text_of(entry))) {
+        return rest_describe_version(call, entry);
+    }
+    struct origin origin;
+    json_t *version = NULL;
+    bool is_read = origin_read(call, &origin, entry);
+    if (is_read && (follows_text ? origin.is_ambiguous : rest_indexes_matter(origin.schema))) {
+        version = choose_by_rule(call, &origin, counts);
+    } else if (is_read || call->failure.code < REGISTRY_STORE_FAILED) {
+        version = rest_describe_version(call, entry);
+    }
+    origin_free(&origin);
+    return version;
+}
+
+/* ---- Look-up and registration ---- */
+
+/* Stores the text in the companion, unless the version has one that counts alike. */
+static bool provide(struct rest_call *call, const struct origin *origin,
+                    const struct rest_offer *offer, const char *text)
+{
+    json_t *known = choose(call, origin, text, true);
+    if (known != NULL) {
+        json_decref(known);
+        return true;
+    }
+    if (!is_missing(call, known) || (offer->occasion != REST_REGISTERED_FIRST &&
+                                     !rest_rights_check_write(call, offer->schema))) {
+        return false;
+    }
+    if (!rest_indexes_check(call, text)) { /* no client could register this text either */
+        return call->failure.code < REGISTRY_STORE_FAILED;
+    }
+    struct call_registry_request request = {.action = REGISTRY_REGISTER,
+                                            .subject = wire_string_from(origin->companion),
+                                            .schema = offer->content,
+                                            .owner = rest_rights_owner(call->request)};
+    request.schema.text = (struct wire_bytes){(const uint8_t *)text, (int32_t)strlen(text)};
+    request.schema.metadata = origin->entry->schema.metadata;
+    struct registry_answer answer;
+    bool is_stored = rest_ask(call, &request, &answer);
+    registry_answer_free(&answer);
+    return is_stored;
+}
+
+/* A text that this release has printed no longer shows the places of its maps. */
+static bool provide_all(struct rest_call *call, const struct origin *origin,
+                        const struct rest_offer *offer)
+{
+    const struct schema *source = origin->is_foreign ? origin->schema : offer->schema;
+    char *counted =
+        schema_print(source, offer->normalizes ? SCHEMA_COUNTED_NORMALIZED : SCHEMA_COUNTED).data;
+    char *uncounted =
+        schema_print(source, offer->normalizes ? SCHEMA_WITHOUT_PLACEHOLDERS_NORMALIZED
+                                               : SCHEMA_WITHOUT_PLACEHOLDERS)
+            .data;
+    bool is_whole = provide(call, origin, offer, counted) &&
+                    provide(call, origin, offer, uncounted) &&
+                    provide(call, origin, offer, (const char *)offer->content.text.data);
+    memory_free(counted);
+    memory_free(uncounted);
+    return is_whole;
+}
+
+/* Returns whether earlier releases gave the version's own id for this schema. */
+static bool was_served(const struct origin *origin, const struct schema *schema)
+{
+    if (!origin->is_foreign) {
+        return false;
+    }
+    char *stored = schema_print(origin->schema, SCHEMA_FORMER_NORMALIZED).data;
+    char *sent = schema_print(schema, SCHEMA_FORMER_NORMALIZED).data;
+    bool is_same = strcmp(stored, sent) == 0;
+    memory_free(stored);
+    memory_free(sent);
+    return is_same;
+}
+
+static json_t *adapt(struct rest_call *call, const struct origin *origin,
+                     const struct rest_offer *offer)
+{
+    bool is_old_use = was_served(origin, offer->schema);
+    const char *suffix = strrchr(call->path.subject, '-');
+    if (is_old_use && suffix != NULL && strcmp(suffix, "-key") == 0) {
+        return rest_describe_version(call, origin->entry); /* a key's id decides its partition */
+    }
+    bool is_refused = offer->occasion != REST_LOOKED_UP && !provide_all(call, origin, offer);
+    const struct schema_failure refusal = call->failure;
+    if (is_refused &&
+        (offer->occasion == REST_REGISTERED_FIRST || refusal.code >= REGISTRY_STORE_FAILED)) {
+        return NULL;
+    }
+    if (is_old_use && origin->is_ambiguous && is_by_hand(call)) {
+        return rest_describe_version(call, origin->entry);
+    }
+    json_t *chosen = choose(call, origin, (const char *)offer->content.text.data, true);
+    if (!is_missing(call, chosen)) {
+        return chosen;
+    }
+    if (is_refused) {
+        call->failure = refusal;
+    }
+    return is_old_use ? rest_describe_version(call, origin->entry) : NULL;
+}
+
+json_t *rest_indexes_adapt(struct rest_call *call, json_t *version, const struct rest_offer *offer)
+{
+    const struct call_registry_request request = {
+        .action = REGISTRY_GET_VERSION,
+        .subject = wire_string_from(call->path.subject),
+        .version = (int32_t)json_integer_value(json_object_get(version, "version")),
+        .filter = REGISTRY_LIVE_OR_DELETED};
+    json_int_t id = json_integer_value(json_object_get(version, "id"));
+    json_decref(version);
+    struct registry_answer answer;
+    struct origin origin = {0};
+    bool is_read = rest_ask(call, &request, &answer) &&
+                   (answer.response.entries->id == id ||
+                    schema_failure_set(&call->failure, REST_UNAVAILABLE,
+                                       "The subject has changed. Try again.")) &&
+                   origin_read(call, &origin, answer.response.entries);
+    json_t *adapted = is_read ? adapt(call, &origin, offer) : NULL;
+    origin_free(&origin);
+    registry_answer_free(&answer);
+    return adapted;
+}
+
+/* ---- Deletion ---- */
+
+/* The leader refuses the deletions that the companion's version has not had. */
+static enum rest_step sweep_companion(struct rest_call *call,
+                                      const struct call_registry_response_entry *entry,
+                                      void *context)
+{
+    (void)context;
+    bool goes_on =
+        wire_string_equal(registry_origin_of(entry->subject).subject, call->path.subject);
+    for (int is_permanent = entry->is_deleted;
+         goes_on && is_permanent <= rest_flag(call, "permanent"); is_permanent++) {
+        const struct call_registry_request request = {.action = REGISTRY_DELETE_SUBJECT,
+                                                      .subject = entry->subject,
+                                                      .is_permanent = is_permanent};
+        struct registry_answer answer;
+        goes_on = rest_ask(call, &request, &answer);
+        registry_answer_free(&answer);
+        if (!goes_on && call->failure.code >= REGISTRY_STORE_FAILED) {
+            return REST_FAILED;
+        }
+    }
+    return REST_GO_ON;
+}
+
+bool rest_indexes_sweep(struct rest_call *call)
+{
+    char prefix[NAME_BYTES];
+    snprintf(prefix, sizeof prefix, "%s" REGISTRY_COMPANION_MARK, call->path.subject);
+    const struct call_registry_request request = {.action = REGISTRY_LIST_SUBJECTS,
+                                                  .subject = wire_string_from(prefix),
+                                                  .filter = REGISTRY_LIVE_OR_DELETED};
+    return strlen(prefix) > REGISTRY_NAME_BYTES_MAX ||
+           rest_walk(call, request, sweep_companion, NULL);
+}
