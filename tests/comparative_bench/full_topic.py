@@ -40,10 +40,10 @@ class FullTopic:
     def produce(self, seconds: int, flags: dict[str, object]) -> Answer:
         return self.system.load("produce", {"topic": self.name, "partitions": self.partitions, "seconds": seconds, **flags})
 
-    def repeat(self, seconds: int, batch: bytes) -> Answer:
+    def repeat(self, seconds: int, batch: bytes, connections: int) -> Answer:
         self.client.batch = batch
         try:
-            return self.system.measure(self.client.produce_command(seconds, 0))
+            return self.system.measure(self.client.produce_command(seconds, 0, connections))
         finally:
             self.client.remove_requests()
 

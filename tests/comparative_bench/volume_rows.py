@@ -42,7 +42,7 @@ class Stand:
         places = bench.places
         relay = places.build / "tests/comparative_bench/bench_relay" if is_capped else None
         self.volume = stack.enter_context(volume.mounted(places.home / "volume.img", places.work, relay))
-        self.bench = dataclasses.replace(bench, places=dataclasses.replace(places, work=self.volume.directory), plain_runs={})
+        self.bench = dataclasses.replace(bench, places=dataclasses.replace(places, work=self.volume.directory))
         self.stack, self.is_capped = stack, is_capped
         self.seconds = bench.lasting_seconds
         self.short_seconds = max(SECONDS_MIN, self.seconds // SHORT_DIVISOR)
@@ -94,9 +94,13 @@ class Stand:
                 print(f"{system.name}, mean ms of stages:", *(f"{key} {mean * 1000:.2f}" for key, mean in means.items()))
             yield system, {**answer, "replicas": system.size}
 
-    def note(self, work: str, name: str, answer: Answer, names_limit: bool = True) -> None:
+    def plain_rate(self, writers: machine.Writers, seconds: int) -> float:
+        """Returns the bytes a second of plain writers on the volume."""
+        return machine.rolling_writers_rate(self.volume.directory, seconds, writers, SEGMENT_BYTES[12])
+
+    def note(self, work: str, name: str, answer: Answer) -> None:
         traffic, seconds, size = answer["traffic"], answer["seconds"], answer["bytes"]
-        self.bench.note(work, "MB/s", name, answer["durable_rate"] / 1e6, answer if names_limit else None)
+        self.bench.note(work, "MB/s", name, answer["durable_rate"] / 1e6, None if answer["usage"].disk is None else answer)
         figures = {"bytes to disk for a byte of a replica": traffic.written_bytes / size / answer["replicas"],
                    "write requests/s": traffic.writes / seconds, "cache flushes/s": traffic.flushes / seconds,
                    "CPU s a GB": answer["cpu"] * 1e9 / size}
@@ -108,8 +112,9 @@ class Stand:
             self.bench.note(work, unit, name, value)
 
 
-def repeating(kilobytes: int) -> Load:
-    return functools.partial(FullTopic.repeat, batch=random_batch(*BATCHES[kilobytes]))
+def repeating(kilobytes: int, connections: int = 1) -> Load:
+    """One connection stands for one Java producer. More requests in flight would hide the cost of small flushes."""
+    return functools.partial(FullTopic.repeat, batch=random_batch(*BATCHES[kilobytes]), connections=connections)
 
 
 def capped(stand: Stand, partitions: int, kilobytes: int) -> None:
@@ -140,23 +145,27 @@ def shards(stand: Stand, partitions: int, kilobytes: int) -> None:
 def part(stand: Stand, partitions: int, megabytes: int) -> None:
     work = f"{'capped' if stand.is_capped else 'lasting'}, {partitions} partitions, {megabytes} MB/s of 1 KiB, linger 5 ms"
     flags: dict[str, object] = {"size": 1024, "rate": megabytes * 10**6 // 1024, "spread": 1, "linger.ms": 5}
+    plain = 0 if stand.is_capped else stand.plain_rate(machine.Writers(), 1)
     stand.start_all(1, partitions, has_kafka=not stand.is_capped)
     for system, answer in stand.contest(functools.partial(FullTopic.produce, flags=flags), stand.short_seconds):
+        if plain:
+            answer["usage"].disk = answer["usage"].written_rate / plain
         stand.note(work, system.name, answer)
 
 
 def ceiling(stand: Stand) -> None:
     stand.start_all(3, 12, has_kafka=True)
     writers = machine.writers_like(12, 3, 12 * 10 * 16384)
-    for system, answer in stand.contest(repeating(16), stand.seconds):
-        stand.note("lasting ceiling, 100 B in 16 KB batches", system.name, {**answer, "writers": writers})
+    for system, answer in stand.contest(repeating(16, connections=2), stand.seconds):
+        answer["usage"].disk = answer["usage"].written_rate / stand.plain_rate(writers, stand.bench.seconds)
+        stand.note("lasting ceiling, 100 B in 16 KB batches", system.name, answer)
 
 
 def alone(stand: Stand) -> None:
     work, writers = "lasting, one broker, 1 KiB", machine.writers_like(12, 1, LIBRDKAFKA_QUEUE * 1024)
     stand.start_all(1, 12, has_kafka=True)
     for system, answer in stand.contest(functools.partial(FullTopic.produce, flags={"size": 1024}), stand.seconds):
-        plain = machine.rolling_writers_rate(stand.volume.directory, stand.short_seconds, writers, SEGMENT_BYTES[12])
+        plain = stand.plain_rate(writers, stand.short_seconds)
         answer["usage"].disk = answer["usage"].written_rate / plain
         stand.note(work, system.name, answer)
         stand.bench.note(work, f"MB/s of {writers.files} plain writers", system.name, plain / 1e6)
@@ -191,7 +200,7 @@ def latency(stand: Stand, has_bulk: bool) -> None:
         bulk = stand.topics[system][1:]
         with bulk[0].consumed() if bulk else contextlib.nullcontext(), bulk_load(bulk, seconds):
             plain = writer.apply(machine.paced_writer_p99_milliseconds, (stand.volume.directory, SINGLE_RATE, seconds))
-        stand.note(work, system.name, answer, names_limit=False)
+        stand.note(work, system.name, answer)
         stand.bench.note(work, "p99 ms of a plain writer that flushes", system.name, plain)
         stand.bench.note(work, "times the plain writer's p99", system.name, answer["p99"] / plain)
 
