@@ -12,6 +12,7 @@ PLUGIN = "flotillad-protobuf.so"
 HEAD = 'syntax = "proto3"; message M { int32 n = 2; '
 TAIL = " message Paid { int32 paid = 1; } message Refunded { int32 refunded = 1; } }"
 WITH_MAP = HEAD + "map<bool, bool> x = 1;" + TAIL
+MAP_LAST = HEAD + TAIL[:-1] + "map<bool, bool> x = 1; }"
 WITH_ENTRY = HEAD + "repeated XEntry x = 1; message XEntry { option map_entry = true; bool key = 1; bool value = 2; }" + TAIL
 # Release fa1e512 stored this text for both.
 FORMER = """syntax = "proto3";
@@ -123,25 +124,29 @@ def registry(cluster):
                          [(FORMER, ""), (FORMER, "?normalize=true"), (FORMER_NORMALIZED, "?normalize=true"), (WITH_MAP, "")],
                          ids=["plain", "respelled", "normalized", "imported"])
 def test_an_old_id_keeps_its_indexes_and_is_found(registry, stored, query):
-    for subject in ("open", "frozen", "t-key"):
+    for subject in ("open-value", "frozen-value", "t-key", "shop.Key"):
         store(registry, subject, stored, 1)
     assert counts_entry(registry, 1)
-    registry.ok("PUT", "/mode/frozen", {"mode": "READONLY"})
+    registry.ok("PUT", "/mode/frozen-value", {"mode": "READONLY"})
     clients = serializers(descriptor_of(registry, 1), query)
     for headers, sent, _ in clients:
-        for path in ("open", "frozen/versions", "t-key/versions"):
+        for path in ("open-value", "frozen-value/versions", "t-key/versions", "shop.Key/versions"):
             assert id_for(registry, headers, path + query, sent) == 1, path
-        assert latest_for(registry, headers, "open") == 1
+        assert latest_for(registry, headers, "open-value") == 1
     assert registry.get("/import")["maxId"] == 1
     for headers, sent, counts in clients:
-        number = id_for(registry, headers, f"open/versions{query}", sent)
-        assert number != 1
+        number = id_for(registry, headers, f"open-value/versions{query}", sent)
+        assert (number == 1) == (stored == WITH_MAP)
+        if number == 1:  # the source of an import may give the next id
+            continue
         assert counts_entry(registry, number) == counts
-        assert id_for(registry, headers, f"open{query}", sent) == number
-        assert counts_entry(registry, latest_for(registry, headers, "open")) == (counts and headers != JAVA)
-    assert registry.register("open", query=query, **body(WITH_MAP)) == latest_for(registry, {}, "open") == 1
+        assert id_for(registry, headers, f"open-value{query}", sent) == number
+        assert counts_entry(registry, latest_for(registry, headers, "open-value")) == (counts and headers != JAVA)
+    assert registry.register("open-value", query=query, **body(WITH_MAP)) == latest_for(registry, {}, "open-value") == 1
     assert registry.get("/schemas/ids/1")["schema"] == stored
-    assert id_for(registry, {}, "open", body(stored)) == 1
+    registry.register("t-key", query=query, **body(MAP_LAST))
+    assert [latest_for(registry, headers, "t-key") for headers in (GO, JAVA, JAVASCRIPT)] == [1, 1, 1]
+    assert id_for(registry, {}, "open-value", body(stored)) == 1
     assert not counts_entry(registry, registry.register("fresh", **body(stored)))
 
 
@@ -162,12 +167,31 @@ def test_each_client_gets_an_id_that_counts_as_it_does_whoever_has_registered(re
 
 
 def test_a_map_in_another_place_needs_a_registration_but_no_version(registry):
-    own = registry.register("s", **body(HEAD + TAIL[:-1] + "map<bool, bool> x = 1; }"))
+    own = registry.register("s", **body(MAP_LAST))
     assert registry.get("/subjects") == ["s"]
     assert latest_for(registry, GO, "s") == own
     assert registry.code("POST", "/subjects/s", body(WITH_ENTRY)) == 40403
     assert counts_entry(registry, id_for(registry, JAVA, "s/versions", body(WITH_ENTRY)))
     assert registry.code("POST", f"/subjects/s~indexes~{own}/versions", body(WITH_MAP)) == 42208
+
+
+def test_a_fetched_text_keeps_the_places_of_its_maps(registry):
+    own = registry.register("s", **body(WITH_MAP))
+    text = registry.get(f"/schemas/ids/{own}")["schema"]
+    assert registry.register("copy", **body(text)) == own
+    assert id_for(registry, JAVA, "copy", body(WITH_ENTRY)) == latest_for(registry, GO, "s")
+    edits = [("n = 2;", "n = 2; int32 more = 3;", True), ("more = 3;", "more = 4;", True), ("> x =", "> other_map =", False)]
+    for subject, (old, new, counts) in enumerate(edits):
+        own = registry.register(str(subject), **body(text.replace(old, new)))
+        text = registry.get(f"/schemas/ids/{own}")["schema"]
+        assert "message XEntry_" not in text
+        assert ("message XEntry_" in registry.get(f"/schemas/ids/{latest_for(registry, GO, subject)}")["schema"]) == counts
+
+
+def test_a_script_can_delete_each_listed_subject(registry):
+    registry.register("s", **body(WITH_MAP))
+    for query in ("", "?permanent=true"):
+        assert [registry.ok("DELETE", f"/subjects/{name}{query}") for name in registry.get("/subjects?deleted=true")] == [[1], []]
 
 
 def test_a_companion_is_imported_and_deleted_with_its_version(registry, make_cluster):
@@ -181,6 +205,9 @@ def test_a_companion_is_imported_and_deleted_with_its_version(registry, make_clu
     registry.ok("DELETE", "/subjects/s/versions/2")
     assert registry.get("/subjects") == before
 
+    target = make_cluster(size=1, tls=False, registry=True).start()
+    target.tool("schema", "import", "--from", f"http://{registry.broker.registry}", "--exclude", "s")
+    assert Registry(target.brokers[1]).get("/subjects") == ["base"]
     target = make_cluster(size=1, tls=False, registry=True).start()
     target.tool("schema", "import", "--from", f"http://{registry.broker.registry}")
     assert Registry(target.brokers[1]).get("/subjects") == before

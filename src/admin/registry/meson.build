@@ -1,4 +1,5 @@
 admin_sources += files(
+  'map_places.c',
   'rest_api.c',
   'rest_call.c',
   'rest_changes.c',

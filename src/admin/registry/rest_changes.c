@@ -33,6 +33,11 @@ json_t *rest_delete(struct rest_call *call)
         return NULL;
     }
     call->failure = failure;
+    /* A script that deletes each listed subject comes to a companion after its deletion. */
+    if (versions == NULL && is_subject && failure.code / 100 == MHD_HTTP_NOT_FOUND &&
+        registry_origin_of(request.subject).id != 0) {
+        return json_array();
+    }
     json_t *result = json_incref(is_subject ? versions : json_array_get(versions, 0));
     json_decref(versions);
     return result;

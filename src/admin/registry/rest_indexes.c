@@ -4,6 +4,7 @@
  */
 #include "admin/registry/rest_indexes.h"
 
+#include "admin/registry/map_places.h"
 #include "admin/registry/rest_rights.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -79,18 +80,68 @@ bool rest_indexes_matter(const struct schema *schema)
     return has_both;
 }
 
+/* Parses another text with the references of the request. */
+static struct schema *parse_text(struct rest_call *call, const char *text,
+                                 struct schema_failure *failure)
+{
+    json_t *body = json_copy(call->body);
+    json_object_set_new(body, "schema", json_string(text));
+    struct schema *schema = schema_source_parse(call->source, body, failure);
+    json_decref(body);
+    return schema;
+}
+
 bool rest_indexes_check(struct rest_call *call, const char *text)
 {
     if (strstr(text, "Entry_") == NULL) {
         return true;
     }
-    json_t *printed = json_copy(call->body);
-    json_object_set_new(printed, "schema", json_string(text));
-    struct schema *schema = schema_source_parse(call->source, printed, &call->failure);
+    struct schema *schema = parse_text(call, text, &call->failure);
     bool parses = schema != NULL;
-    json_decref(printed);
     schema_free(schema);
     return parses;
+}
+
+static bool differ_only_in_places(const struct schema *left, const struct schema *right)
+{
+    char *left_text = schema_print(left, SCHEMA_WITHOUT_PLACEHOLDERS).data;
+    char *right_text = schema_print(right, SCHEMA_WITHOUT_PLACEHOLDERS).data;
+    bool is_same = strcmp(left_text, right_text) == 0;
+    memory_free(left_text);
+    memory_free(right_text);
+    return is_same;
+}
+
+/* Prints the request's schema with all entries counted, also those that only a comment places. */
+static char *print_counted(struct rest_call *call, const struct schema *schema, bool normalizes)
+{
+    struct schema *placed = NULL;
+    if (strstr(sent_text(call), MAP_PLACE_COMMENT) != NULL) {
+        struct schema_failure ignored;
+        char *text = map_places_to_messages(sent_text(call));
+        placed = parse_text(call, text, &ignored);
+        memory_free(text);
+    }
+    char *counted =
+        schema_print(placed != NULL && differ_only_in_places(placed, schema) ? placed : schema,
+                     normalizes ? SCHEMA_COUNTED_NORMALIZED : SCHEMA_COUNTED)
+            .data;
+    schema_free(placed);
+    return counted;
+}
+
+struct schema_bytes rest_indexes_print(struct rest_call *call, const struct schema *schema,
+                                       bool normalizes)
+{
+    struct schema_bytes text = schema_print(schema, rest_indexes_form(call, normalizes));
+    char *counted = print_counted(call, schema, normalizes);
+    char *commented = map_places_to_comments(counted);
+    char *stripped = map_places_strip(commented, strlen(commented));
+    bool counts_none = strcmp(stripped, text.data) == 0;
+    memory_free(counted);
+    memory_free(stripped);
+    memory_free(counts_none ? text.data : commented);
+    return counts_none ? (struct schema_bytes){commented, strlen(commented)} : text;
 }
 
 /* Takes the lines up to the next that opens a message.  Returns that line, or an empty one. */
@@ -151,8 +202,22 @@ struct origin {
     char *uncounted;
     bool is_foreign;   /* imported, or stored by an earlier release */
     bool is_ambiguous; /* with map<,> in front of a message, where runtimes count differently */
+    /* A key's id decides its partition, and a new id beside imported ones may be the source's next.
+     */
+    bool keeps_id;
     char companion[NAME_BYTES];
 };
+
+/* Returns whether an earlier release has stored the text for the values of a topic. */
+static bool is_former_value(const struct rest_call *call, const struct schema *schema,
+                            const char *text)
+{
+    const char *suffix = strrchr(call->path.subject, '-');
+    char *former = schema_print(schema, SCHEMA_FORMER).data;
+    bool is_former = strcmp(text, former) == 0;
+    memory_free(former);
+    return is_former && suffix != NULL && strcmp(suffix, "-value") == 0;
+}
 
 /* The caller frees the origin in every case. */
 static bool origin_read(struct rest_call *call, struct origin *origin,
@@ -165,7 +230,10 @@ static bool origin_read(struct rest_call *call, struct origin *origin,
     origin->plain = schema_print(origin->schema, SCHEMA_PLAIN).data;
     char *counted = schema_print(origin->schema, SCHEMA_COUNTED).data;
     origin->uncounted = schema_print(origin->schema, SCHEMA_WITHOUT_PLACEHOLDERS).data;
-    origin->is_foreign = !wire_string_equal(text_of(entry), origin->plain);
+    char *stored = map_places_strip(text_of(entry).data, wire_string_bytes(text_of(entry)));
+    origin->is_foreign = strcmp(stored, origin->plain) != 0;
+    origin->keeps_id = origin->is_foreign && !is_former_value(call, origin->schema, stored);
+    memory_free(stored);
     origin->is_ambiguous = strcmp(origin->plain, counted) != 0;
     memory_free(counted);
     snprintf(origin->companion, sizeof origin->companion, "%s" REGISTRY_COMPANION_MARK "%d",
@@ -251,7 +319,8 @@ json_t *rest_indexes_describe_latest(struct rest_call *call,
     struct origin origin;
     json_t *version = NULL;
     bool is_read = origin_read(call, &origin, entry);
-    if (is_read && (follows_text ? origin.is_ambiguous : rest_indexes_matter(origin.schema))) {
+    if (is_read && !origin.keeps_id &&
+        (follows_text ? origin.is_ambiguous : rest_indexes_matter(origin.schema))) {
         version = choose_by_rule(call, &origin, counts);
     } else if (is_read || call->failure.code < REGISTRY_STORE_FAILED) {
         version = rest_describe_version(call, entry);
@@ -290,17 +359,12 @@ static bool provide(struct rest_call *call, const struct origin *origin,
     return is_stored;
 }
 
-/* A text that this release has printed no longer shows the places of its maps. */
 static bool provide_all(struct rest_call *call, const struct origin *origin,
                         const struct rest_offer *offer)
 {
-    const struct schema *source = origin->is_foreign ? origin->schema : offer->schema;
     char *counted =
-        schema_print(source, offer->normalizes ? SCHEMA_COUNTED_NORMALIZED : SCHEMA_COUNTED).data;
-    char *uncounted =
-        schema_print(source, offer->normalizes ? SCHEMA_WITHOUT_PLACEHOLDERS_NORMALIZED
-                                               : SCHEMA_WITHOUT_PLACEHOLDERS)
-            .data;
+        print_counted(call, origin->is_foreign ? origin->schema : offer->schema, offer->normalizes);
+    char *uncounted = map_places_to_comments(counted);
     bool is_whole = provide(call, origin, offer, counted) &&
                     provide(call, origin, offer, uncounted) &&
                     provide(call, origin, offer, (const char *)offer->content.text.data);
@@ -327,9 +391,8 @@ static json_t *adapt(struct rest_call *call, const struct origin *origin,
                      const struct rest_offer *offer)
 {
     bool is_old_use = was_served(origin, offer->schema);
-    const char *suffix = strrchr(call->path.subject, '-');
-    if (is_old_use && suffix != NULL && strcmp(suffix, "-key") == 0) {
-        return rest_describe_version(call, origin->entry); /* a key's id decides its partition */
+    if (is_old_use && origin->keeps_id) {
+        return rest_describe_version(call, origin->entry);
     }
     bool is_refused = offer->occasion != REST_LOOKED_UP && !provide_all(call, origin, offer);
     const struct schema_failure refusal = call->failure;

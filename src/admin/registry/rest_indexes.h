@@ -29,6 +29,9 @@ struct rest_offer {
 bool rest_indexes_matter(const struct schema *schema);
 /* Returns the form that gives the schema of the request the message indexes of its sender. */
 enum schema_form rest_indexes_form(const struct rest_call *call, bool normalizes);
+/* Prints the schema of the request in that form, for storing. */
+struct schema_bytes rest_indexes_print(struct rest_call *call, const struct schema *schema,
+                                       bool normalizes);
 /* Returns false when placeholders take this print of the request's schema beyond a limit. */
 bool rest_indexes_check(struct rest_call *call, const char *text);
 

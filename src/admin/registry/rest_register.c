@@ -8,6 +8,7 @@
  */
 #include "admin/registry/rest_call.h"
 
+#include "admin/registry/map_places.h"
 #include "admin/registry/rest_indexes.h"
 #include "admin/registry/rest_rights.h"
 #include "base/crc32c.h"
@@ -206,9 +207,9 @@ static bool parse_candidate(struct rest_call *call, struct candidate *candidate)
         candidate->has_countings = candidate->allows_companions;
         candidate->form = candidate->has_countings ? candidate->form : former_form(candidate);
     }
-    candidate->printed = schema_print(
-        candidate->schema, candidate->has_countings ? rest_indexes_form(call, candidate->normalizes)
-                                                    : candidate->form);
+    candidate->printed = candidate->has_countings
+                             ? rest_indexes_print(call, candidate->schema, candidate->normalizes)
+                             : schema_print(candidate->schema, candidate->form);
     candidate->content.text = (struct wire_bytes){(const uint8_t *)candidate->printed.data,
                                                   (int32_t)candidate->printed.length};
     return candidate->printed.length <= REGISTRY_TEXT_BYTES_MAX
@@ -414,7 +415,8 @@ static json_t *find(struct rest_call *call, const struct candidate *candidate,
     const enum schema_form forms[] = {candidate->form, former_form(candidate),
                                       candidate->normalizes ? SCHEMA_WITHOUT_PLACEHOLDERS_NORMALIZED
                                                             : SCHEMA_WITHOUT_PLACEHOLDERS};
-    bool counts_entries = !prints_as(candidate->schema, forms[2], candidate->content.text);
+    bool counts_entries = strstr(candidate->printed.data, MAP_PLACE_COMMENT) == NULL &&
+                          !prints_as(candidate->schema, forms[2], candidate->content.text);
     json_t *found = NULL;
     for (size_t i = counts_entries ? 0 : 1; i < sizeof forms / sizeof forms[0]; i++) {
         struct candidate other = *candidate;

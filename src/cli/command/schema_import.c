@@ -71,13 +71,16 @@ static struct key id_of(const json_t *version)
     return key;
 }
 
-/* A context is named as the prefix of its subjects, such as ":.test:". */
+/* A context is named as the prefix of its subjects, such as ":.test:".  A companion goes with its
+ * subject. */
 static bool is_excluded(const struct import *import, const char *name)
 {
+    const struct wire_string origin = registry_origin_of(wire_string_from(name)).subject;
     const char *word;
     for (int cursor = 0; (word = tool_next_value(import->options, "--exclude", &cursor)) != NULL;) {
         bool is_context = strncmp(word, ":.", 2) == 0 && strrchr(word, ':')[1] == 0;
-        if (is_context ? strncmp(name, word, strlen(word)) == 0 : strcmp(name, word) == 0) {
+        if (is_context ? strncmp(name, word, strlen(word)) == 0
+                       : strcmp(name, word) == 0 || wire_string_equal(origin, word)) {
             return true;
         }
     }
