@@ -53,6 +53,7 @@ CODECS = (
     Codec("write-ahead", r"WAL_FORMAT_VERSION_\w+", "log/wal/wal_format.[ch]",
           "crc_of|wal_whole_blocks|wal_generation_position|take_extents",
           rows=r"#define WAL_(?:CONTROL_LOG|STATE_BYTES) .*"),
+    Codec("recycled-segment", "RECYCLED_FORMAT_VERSION", "log/recycling/recycled_file.[ch]"),
     Codec("snapshot", "SNAPSHOT_VERSION", "log/snapshot.c"),
     Codec("snapshot-envelope", "ENVELOPE_VERSION", "replica/snapshots.c"),
     Codec("partition-snapshot", LEVEL, "broker/partition/partition_snapshot.c broker/partition_feature_table.c broker/tier/tier_feature.c "

@@ -173,6 +173,7 @@ struct broker *broker_start(const struct broker_config *config, char *error, siz
 {
     struct broker *broker = memory_allocate_zeroed(sizeof *broker);
     broker->config = config;
+    broker->disk_costs.fixed_threshold_bytes = (uint32_t)config->wal_threshold_bytes;
     request_pool_init(&broker->request_pool, config);
     for (enum memory_use use = 0; use < MEMORY_USE_COUNT; use++) {
         broker->memory[use].bytes_max = memory_budget_limit(config, use);

@@ -84,6 +84,7 @@ static bool prepare_replicas(struct broker_shard *state, char *error, size_t err
         .election_ms = state->config->election_ms,
         .learner_bytes_per_second = state->limits.catch_up_bytes_per_second,
         .learner_due_ns = &state->broker->learner_due_ns,
+        .disk_costs = &state->broker->disk_costs,
         .unflushed_limit = broker_memory_limit(state, MEMORY_UNFLUSHED),
         .unsent_limit = broker_memory_limit(state, MEMORY_UNSENT),
         .cache_limit = broker_memory_limit(state, MEMORY_LOG_CACHE),

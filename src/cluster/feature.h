@@ -36,7 +36,8 @@ enum cluster_feature {
 #define CLUSTER_LEVEL_BACKUP_DEFAULTS 10 /* a manifest has the defaults of topics */
 #define CLUSTER_LEVEL_ORIGINS 11         /* of mirrored commits and promoted topics */
 #define CLUSTER_LEVEL_SHARE_LOCKS 12     /* stored locks and outcomes of queues, share.ordering */
-#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_SHARE_LOCKS
+#define CLUSTER_LEVEL_RECYCLING 13       /* recycled segments */
+#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_RECYCLING
 
 /* The levels of the other features mean what they mean in Kafka. */
 #define CLUSTER_GROUP_CONSUMER_PROTOCOL 1      /* KIP-848 */

@@ -90,6 +90,10 @@ int io_path_free_space(const char *path, struct io_free_space *room);
 /* Makes a file that occupies this many bytes of the disk until it is removed.  Returns -EOPNOTSUPP
  * when the file system cannot do that. */
 int io_path_hold(const char *path, uint64_t bytes);
+/* Makes sure that nobody will see a later overwriting of the file, and drops its cached pages.
+ * Returns -EBUSY while the file is open elsewhere, has a second name, or has a page in a socket.
+ * Returns -EOPNOTSUPP on a file system where overwriting gains nothing or cannot be proven safe. */
+int io_path_reclaim(const char *path);
 
 /* One step of a flush. */
 struct io_flush_step {
@@ -111,6 +115,7 @@ struct io_flush {
     struct list_node node; /* the loop's */
     const struct io_flush_step *steps;
     uint32_t step_count;
+    bool is_parallel;                     /* may run beside other flushes, and overtake them */
     int result;                           /* 0 or a negative errno, set before done */
     uint64_t begin_ns;                    /* by io_clock_ns() */
     uint64_t duration_ns;                 /* from start to end of the flush */
@@ -119,8 +124,10 @@ struct io_flush {
     void (*done)(struct io_flush *flush); /* on the loop's thread */
 };
 
-/* Steps run in order, flushes in the order of submission, except that neighbouring SYNC steps of
- * one flush may run side by side. */
+#define IO_FLUSHES_PARALLEL_MAX 24 /* of a loop; further ones wait */
+
+/* The steps of a flush run in order.  Flushes that are not parallel run in the order of submission.
+ */
 void io_flush_submit(struct io_loop *loop, struct io_flush *flush);
 
 struct io_work {

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * flusher.c -- executes flushes one after another; neighbouring syncs of a flush side by side.
+ * flusher.c -- executes ordered flushes on one thread, and parallel ones on a pool of threads.
  *
- * Side by side, because the file system joins device flushes that wait at the same time: many syncs
- * then cost little more than one.  The first failure poisons the flusher for good: what the kernel
- * holds after a failed write or sync is unknown, so nothing later may be called durable.
+ * The first failure poisons all threads for good: what the kernel holds after a failed write or
+ * sync is unknown, so nothing later may be called durable.
  *
- * Locality: the poison by the flusher's thread, a flush's memory by the flusher's threads between
- * submit and done.
+ * Locality: a flush's memory by one of the flusher's threads between submit and done.
  */
 #define _GNU_SOURCE
 #include "io/flusher.h"
@@ -18,7 +16,7 @@
 #include "io/file_internal.h"
 #include "io/job_thread.h"
 #include "io/loop_internal.h"
-#include "io/sync_pool.h"
+#include "io/progress.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -29,13 +27,13 @@
 
 struct io_flusher {
     struct io_loop *loop;
-    struct io_job_thread *jobs;
-    struct io_sync_pool *pool; /* the flusher thread's; made when first needed, or before */
-    int poison;                /* the flusher thread's: the errno (negative) of the first failure */
+    struct io_job_thread *ordered;
+    struct io_job_thread *parallel;
+    _Atomic int poison; /* the errno (negative) of the first failure */
 };
 
-/* Returns the end of the last whole page of a large write, or 0 for any other step.  The page
- * behind it is left alone, because the next write continues there. */
+/* Returns the start of the last page of a large write, or 0 for any other step.  The page is left
+ * alone, because the next write continues there. */
 static uint64_t large_write_end(const struct io_flush_step *step)
 {
     uint64_t bytes = 0;
@@ -44,19 +42,22 @@ static uint64_t large_write_end(const struct io_flush_step *step)
     }
     return bytes < LARGE_WRITE_BYTES
                ? 0
-               : (step->position + bytes) / IO_MEDIUM_ALIGNMENT * IO_MEDIUM_ALIGNMENT;
+               : (step->position + bytes - 1) / IO_MEDIUM_ALIGNMENT * IO_MEDIUM_ALIGNMENT;
 }
 
 /* The disk begins with a large write at once, while the next ones are copied.  The call does not
- * wait, so it takes no error of the disk away from the sync. */
-static int flusher_write_piece(const struct io_flush_step *step)
+ * wait, so it takes no error of the disk away from the sync.  The last piece is left to a sync that
+ * follows, which needs one request for it instead of two. */
+static int flusher_write_piece(const struct io_flush_step *step, bool precedes_sync)
 {
     int result = io_file_write_slices(step->file, step->position, step->slices, step->slice_count);
-    int descriptor = result == 0 && large_write_end(step) > 0 ? io_file_borrow(step->file) : -1;
+    uint64_t end = precedes_sync ? 0 : large_write_end(step);
+    int descriptor = result == 0 && end > 0 ? io_file_borrow(step->file) : -1;
     if (descriptor < 0) {
         return result;
     }
-    if (sync_file_range(descriptor, (off_t)step->position, 0, SYNC_FILE_RANGE_WRITE) != 0 &&
+    if (sync_file_range(descriptor, (off_t)step->position, (off_t)(end - step->position),
+                        SYNC_FILE_RANGE_WRITE) != 0 &&
         (errno == EIO || errno == ENOSPC || errno == EDQUOT)) {
         result = -errno;
     }
@@ -65,7 +66,7 @@ static int flusher_write_piece(const struct io_flush_step *step)
 }
 
 /* Writes in pieces of whole slices, so that the disk does not wait for the copy of megabytes. */
-static int flusher_write(const struct io_flush_step *step)
+static int flusher_write(const struct io_flush_step *step, bool precedes_sync)
 {
     struct io_flush_step piece = *step;
     int result = 0;
@@ -76,7 +77,8 @@ static int flusher_write(const struct io_flush_step *step)
         while (bytes < PIECE_BYTES && first + piece.slice_count < step->slice_count) {
             bytes += piece.slices[piece.slice_count++].length_bytes;
         }
-        result = flusher_write_piece(&piece);
+        result = flusher_write_piece(&piece, precedes_sync &&
+                                                 first + piece.slice_count == step->slice_count);
         piece.position += bytes;
     }
     return result;
@@ -96,43 +98,28 @@ static void flusher_free_pages(const struct io_flush_step *step)
     }
 }
 
-static uint32_t flusher_count_syncs(const struct io_flush_step *steps, uint32_t step_count)
+/* Returns whether the file of a step is synced before any other file is touched. */
+static bool flusher_syncs_next(const struct io_flush *flush, uint32_t at)
 {
-    uint32_t count = 0;
-    while (count < step_count && steps[count].kind == IO_FLUSH_SYNC) {
-        count++;
+    const struct io_file *file = flush->steps[at].file;
+    for (; at < flush->step_count && flush->steps[at].file == file; at++) {
+        if (flush->steps[at].kind == IO_FLUSH_SYNC) {
+            return true;
+        }
     }
-    return count;
+    return false;
 }
 
-static int flusher_sync(struct io_flusher *flusher, const struct io_flush_step *steps,
-                        uint32_t count, _Atomic uint64_t *progress)
-{
-    if (count == 1) {
-        return io_file_sync(steps[0].file);
-    }
-    if (flusher->pool == NULL) {
-        int ignored; /* with fewer threads it is slower, no more */
-        flusher->pool = io_sync_pool_new(&ignored);
-    }
-    return io_sync_pool_run(flusher->pool, steps, count, progress);
-}
-
-/* Executes the step at that place, or a run of neighbouring syncs; taken says how many steps that
- * was. */
-static int flusher_execute_step(struct io_flusher *flusher, const struct io_flush *flush,
-                                uint32_t at, uint32_t *taken)
+static int flusher_execute_step(const struct io_flush *flush, uint32_t at)
 {
     const struct io_flush_step *step = &flush->steps[at];
-    *taken = 1;
     switch (step->kind) {
     case IO_FLUSH_WRITE:
-        return flusher_write(step);
+        return flusher_write(step, flusher_syncs_next(flush, at));
     case IO_FLUSH_TRUNCATE:
         return io_file_truncate(step->file, step->position);
     case IO_FLUSH_SYNC:
-        *taken = flusher_count_syncs(step, flush->step_count - at);
-        return flusher_sync(flusher, step, *taken, flush->progress);
+        return io_file_sync(step->file);
     case IO_FLUSH_SYNC_DIRECTORY:
         return io_directory_sync(step->path);
     }
@@ -141,23 +128,22 @@ static int flusher_execute_step(struct io_flusher *flusher, const struct io_flus
 
 static int flusher_execute(struct io_flusher *flusher, struct io_flush *flush)
 {
-    uint32_t at = 0;
-    while (flusher->poison == 0 && at < flush->step_count) {
-        uint32_t taken = 0;
+    for (uint32_t at = 0; atomic_load(&flusher->poison) == 0 && at < flush->step_count; at++) {
         bool is_sync = io_flush_step_syncs(&flush->steps[at]);
         uint64_t begin_ns = is_sync ? io_clock_ns(flusher->loop) : 0;
-        flusher->poison = flusher_execute_step(flusher, flush, at, &taken);
-        flush->sync_ns += is_sync ? io_clock_ns(flusher->loop) - begin_ns : 0;
-        at += taken;
-        if (taken == 1) { /* the pool has noted its files */
-            io_progress_note(flush->progress);
+        int result = flusher_execute_step(flush, at);
+        ensure(result <= 0);
+        if (result < 0) {
+            atomic_compare_exchange_strong(&flusher->poison, &(int){0}, result);
         }
+        flush->sync_ns += is_sync ? io_clock_ns(flusher->loop) - begin_ns : 0;
+        io_progress_note(flush->progress);
     }
-    for (at = 0; flusher->poison == 0 && at < flush->step_count; at++) {
+    int poison = atomic_load(&flusher->poison);
+    for (uint32_t at = 0; poison == 0 && at < flush->step_count; at++) {
         flusher_free_pages(&flush->steps[at]);
     }
-    ensure(flusher->poison <= 0);
-    return flusher->poison;
+    return poison;
 }
 
 static void flusher_run(void *owner, struct list_node *job)
@@ -176,8 +162,16 @@ static void flusher_done(struct list_node *job)
     flush->done(flush);
 }
 
-static const struct io_job_thread_kind flusher_kind = {
+static const struct io_job_thread_kind ordered_kind = {
     .stack_bytes = FLUSHER_STACK_BYTES,
+    .run = flusher_run,
+    .done = flusher_done,
+};
+
+static const struct io_job_thread_kind parallel_kind = {
+    .stack_bytes = FLUSHER_STACK_BYTES,
+    .more_threads_first = 2,
+    .more_threads_max = IO_FLUSHES_PARALLEL_MAX - 1,
     .run = flusher_run,
     .done = flusher_done,
 };
@@ -186,25 +180,21 @@ struct io_flusher *io_flusher_new(struct io_loop *loop)
 {
     struct io_flusher *flusher = memory_allocate_zeroed(sizeof *flusher);
     flusher->loop = loop;
-    flusher->jobs = io_job_thread_new(loop, "flusher", &flusher_kind, flusher);
+    flusher->ordered = io_job_thread_new(loop, "flusher", &ordered_kind, flusher);
+    flusher->parallel = io_job_thread_new(loop, "flusher-sync", &parallel_kind, flusher);
     return flusher;
 }
 
 int io_flusher_begin(struct io_flusher *flusher)
 {
-    int result = 0;
-    if (flusher->pool == NULL) {
-        flusher->pool = io_sync_pool_new(&result);
-    }
-    return result != 0 ? result : io_job_thread_begin(flusher->jobs);
+    int result = io_job_thread_begin(flusher->parallel);
+    return result != 0 ? result : io_job_thread_begin(flusher->ordered);
 }
 
 void io_flusher_free(struct io_flusher *flusher)
 {
-    io_job_thread_free(flusher->jobs);
-    if (flusher->pool != NULL) {
-        io_sync_pool_free(flusher->pool);
-    }
+    io_job_thread_free(flusher->ordered);
+    io_job_thread_free(flusher->parallel);
     memory_free(flusher);
 }
 
@@ -212,5 +202,6 @@ void io_flush_submit(struct io_loop *loop, struct io_flush *flush)
 {
     require(flush->done != NULL);
     require(flush->steps != NULL || flush->step_count == 0);
-    io_job_thread_submit(loop->flusher->jobs, &flush->node);
+    io_job_thread_submit(flush->is_parallel ? loop->flusher->parallel : loop->flusher->ordered,
+                         &flush->node);
 }

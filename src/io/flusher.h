@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * flusher.h -- the thread of a loop that makes writes durable.
+ * flusher.h -- the threads of a loop that make writes durable.
  *
  * Locality: the loop's own thread.
  *
@@ -13,7 +13,7 @@
 
 struct io_flusher;
 
-/* Returns a flusher whose thread starts with io_flusher_begin() or the first flush. */
+/* Returns a flusher whose threads start with io_flusher_begin() or the first flush. */
 struct io_flusher *io_flusher_new(struct io_loop *loop);
 /* Starts the flusher's threads.  Returns 0, or a negative errno when the system refuses them. */
 int io_flusher_begin(struct io_flusher *flusher);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * job_thread.c -- one thread, one queue in, one queue back.
+ * job_thread.c -- one queue in, one queue back, and the threads between them.
  *
  * Jobs are few (a flush a turn, opening files, cold reads), so the queues are guarded by a mutex;
  * the loop takes it only when has_finished says that something waits.  A semaphore wakes the
@@ -29,13 +29,15 @@ struct io_job_thread {
     const char *name;
     const struct io_job_thread_kind *kind;
     void *owner;
-    bool is_started;
-    pthread_t thread;
+    uint32_t job_count; /* the loop's, like the next two: submitted and not delivered */
+    uint32_t thread_count;
+    uint32_t thread_count_max; /* falls to thread_count when the system refuses a thread */
     pthread_mutex_t mutex;
-    sem_t submitted;      /* posted for each job, and once more to end the thread */
+    sem_t submitted;      /* posted for each job, and once more to end each thread */
     struct list waiting;  /* guarded */
     struct list finished; /* guarded */
     _Atomic bool has_finished;
+    pthread_t threads[];
 };
 
 static bool job_thread_is_pending(struct io_source *source)
@@ -60,6 +62,7 @@ static void job_thread_deliver(struct io_source *source)
     struct io_job_thread *jobs = container_of(source, struct io_job_thread, source);
     struct list_node *job = job_thread_take_finished(jobs);
     while (job != NULL) {
+        jobs->job_count--;
         jobs->kind->done(job);
         job = job_thread_take_finished(jobs);
     }
@@ -82,6 +85,8 @@ static void *job_thread_main(void *argument)
     struct io_job_thread *jobs = argument;
     if (jobs->kind->gives_way) {
         io_thread_give_way();
+    } else if (jobs->kind->more_threads_max > 0) {
+        io_thread_unpin();
     }
     struct list_node *job;
     while ((job = job_thread_await(jobs)) != NULL) {
@@ -99,7 +104,11 @@ struct io_job_thread *io_job_thread_new(struct io_loop *loop, const char *name,
                                         const struct io_job_thread_kind *kind, void *owner)
 {
     require(kind->run != NULL && kind->done != NULL);
-    struct io_job_thread *jobs = memory_allocate_zeroed(sizeof *jobs);
+    require(kind->more_threads_first <= kind->more_threads_max);
+    uint32_t count_max = 1 + kind->more_threads_max;
+    struct io_job_thread *jobs =
+        memory_allocate_zeroed(sizeof *jobs + count_max * sizeof jobs->threads[0]);
+    jobs->thread_count_max = count_max;
     jobs->loop = loop;
     jobs->name = name;
     jobs->kind = kind;
@@ -116,9 +125,11 @@ struct io_job_thread *io_job_thread_new(struct io_loop *loop, const char *name,
 
 void io_job_thread_free(struct io_job_thread *jobs)
 {
-    if (jobs->is_started) {
+    for (uint32_t i = 0; i < jobs->thread_count; i++) {
         sem_post(&jobs->submitted);
-        pthread_join(jobs->thread, NULL);
+    }
+    for (uint32_t i = 0; i < jobs->thread_count; i++) {
+        pthread_join(jobs->threads[i], NULL);
     }
     ensure(list_is_empty(&jobs->waiting));
     io_source_remove(&jobs->source);
@@ -127,15 +138,21 @@ void io_job_thread_free(struct io_job_thread *jobs)
     memory_free(jobs);
 }
 
-int io_job_thread_begin(struct io_job_thread *jobs)
+static int job_thread_grow(struct io_job_thread *jobs, uint32_t count)
 {
     int result = 0;
-    if (!jobs->is_started) {
-        result = io_thread_start(&jobs->thread, jobs->name, jobs->kind->stack_bytes,
-                                 job_thread_main, jobs);
-        jobs->is_started = result == 0;
+    while (result == 0 && jobs->thread_count < count &&
+           jobs->thread_count < jobs->thread_count_max) {
+        result = io_thread_start(&jobs->threads[jobs->thread_count], jobs->name,
+                                 jobs->kind->stack_bytes, job_thread_main, jobs);
+        jobs->thread_count += result == 0;
     }
     return result;
+}
+
+int io_job_thread_begin(struct io_job_thread *jobs)
+{
+    return job_thread_grow(jobs, 1 + jobs->kind->more_threads_first);
 }
 
 void io_job_thread_submit(struct io_job_thread *jobs, struct list_node *job)
@@ -145,8 +162,10 @@ void io_job_thread_submit(struct io_job_thread *jobs, struct list_node *job)
     list_append(&jobs->waiting, job);
     pthread_mutex_unlock(&jobs->mutex);
     sem_post(&jobs->submitted);
-    int result = io_job_thread_begin(jobs);
-    if (result != 0) {
+    int result = job_thread_grow(jobs, ++jobs->job_count);
+    if (result != 0 && jobs->thread_count > 0) {
+        jobs->thread_count_max = jobs->thread_count;
+    } else if (result != 0) {
         trace_error("cannot start thread %s: %s", jobs->name, strerror(-result));
         abort();
     }

@@ -14,9 +14,9 @@ io_store_sources = files(
 io_sources = io_trust_sources + io_store_sources + files(
   'connect.c',
   'closer.c', 'control_group.c', 'download.c', 'file.c', 'file_pool.c', 'flusher.c', 'handshake.c', 'job_thread.c', 'listener.c',
-  'loop.c', 'names.c', 'path.c', 'path_content.c', 'path_free_space.c', 'process.c', 'processors.c',
+  'loop.c', 'names.c', 'path.c', 'path_content.c', 'path_free_space.c', 'path_reclaim.c', 'process.c', 'processors.c',
   'sandbox_calls.c', 'sandbox_paths.c', 'sandbox_user.c', 'shard.c', 'side_by_side.c', 'stream.c',
-  'stream_receive.c', 'stream_send.c', 'sync_pool.c', 'timer.c', 'tls.c', 'tls_outgoing.c',
+  'stream_receive.c', 'stream_send.c', 'timer.c', 'tls.c', 'tls_outgoing.c',
   'tls_session.c', 'tls_subject.c', 'volume.c', 'worker.c',
   'store_client.c', 'tls_bridge.c', 'tls_validity.c', 'turn_meter.c',
 )

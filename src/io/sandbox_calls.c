@@ -50,7 +50,7 @@ static const char *const needed_calls[] = {
     "ppoll", "select", "pselect6", "futex", "pause", "nanosleep", "clock_nanosleep",
     "clock_gettime", "clock_getres", "gettimeofday", "time", "restart_syscall",
     /* Memory. */
-    "brk", "mmap", "mremap", "munmap", "mprotect", "madvise",
+    "brk", "mmap", "mremap", "munmap", "mprotect", "madvise", "mincore",
     /* Threads and signals. */
     "exit", "exit_group", "rseq", "set_robust_list", "sched_yield", "sched_getaffinity",
     "sched_setaffinity", "sched_setscheduler", "setpriority", "rt_sigaction", "rt_sigprocmask",

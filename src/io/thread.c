@@ -39,13 +39,18 @@ int io_thread_start(pthread_t *thread, const char *name, size_t stack_bytes,
     return -error;
 }
 
-/* Linux keeps policy and niceness for each thread.  A refusal costs latency, not correctness. */
-void io_thread_give_way(void)
+void io_thread_unpin(void)
 {
     cpu_set_t processors; /* of the main thread: the shard that started this one may be pinned */
     if (sched_getaffinity(getpid(), sizeof processors, &processors) == 0) {
         (void)sched_setaffinity(0, sizeof processors, &processors);
     }
+}
+
+/* Linux keeps policy and niceness for each thread.  A refusal costs latency, not correctness. */
+void io_thread_give_way(void)
+{
+    io_thread_unpin();
     (void)sched_setscheduler(0, SCHED_BATCH, &(struct sched_param){0});
     (void)setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + NICENESS);
 }

@@ -16,5 +16,7 @@ int io_thread_start(pthread_t *thread, const char *name, size_t stack_bytes,
                     void *(*run)(void *argument), void *argument);
 /* Lowers the priority of the calling thread, which then displaces no other when it wakes up. */
 void io_thread_give_way(void);
+/* Lets the calling thread run on all processors of the process. */
+void io_thread_unpin(void);
 
 #endif

@@ -215,7 +215,8 @@ void log_cache_trim(struct log_stream *stream)
 static bool is_kept(const struct log *log, const struct log_segment *segment)
 {
     return segment == log_active(log) || segment->is_loading || segment->index_is_unsaved ||
-           segment->references > 1 || log_segment_saved_bytes(log, segment) < segment->size_bytes;
+           segment->references > 1 || log_segment_is_recycled(segment) ||
+           log_segment_saved_bytes(log, segment) < segment->size_bytes;
 }
 
 static void unload(struct log_segment *segment)

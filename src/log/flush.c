@@ -8,11 +8,10 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "log/recycling/recycled_file.h"
 
 #include <errno.h>
 #include <string.h>
-
-#define STEP_SLICES_MAX 512 /* slices joined into one write */
 
 static void add_step(struct log_flush *flush, const struct io_flush_step *step,
                      struct log_segment *segment)
@@ -50,14 +49,6 @@ void log_flush_extend(struct log_flush *flush, struct buf_slice slice)
     flush->steps[flush->step_count - 1].slice_count++;
 }
 
-void log_flush_end_with(struct log_flush *flush, struct io_file *file, struct buf_slice slice)
-{
-    require(flush->note_file == NULL);
-    flush->note_file = file;
-    flush->note = slice;
-    buf_reference(slice.buf);
-}
-
 uint64_t log_flush_step_bytes(const struct log_flush *flush, size_t place)
 {
     require(place < flush->step_count && flush->steps[place].kind == IO_FLUSH_WRITE);
@@ -77,7 +68,7 @@ void log_flush_write(struct log_flush *flush, struct log_segment *segment, struc
     bool joins = flush->step_count > 0 && segment != NULL &&
                  flush->step_segments[last] == segment &&
                  flush->steps[last].kind == IO_FLUSH_WRITE &&
-                 flush->steps[last].slice_count < STEP_SLICES_MAX;
+                 flush->steps[last].slice_count < LOG_FLUSH_STEP_SLICES_MAX;
     if (joins) {
         ensure(flush->slice_count == flush->step_slices[last] + flush->steps[last].slice_count);
         joins = flush->write_end == position;
@@ -129,12 +120,15 @@ void log_flush_sync_control_log(struct log_flush *flush, struct control_log *con
     flush->control_logs[flush->control_log_count++] = control_log;
 }
 
-void log_flush_create(struct log_flush *flush, struct log_segment *segment, const char *directory)
+void log_flush_create(struct log_flush *flush, struct log_segment *segment, const char *directory,
+                      char *spare_path)
 {
     array_reserve(flush->creations, flush->creation_capacity, flush->creation_count + 1);
     flush->creations[flush->creation_count++] = (struct log_creation){
         .segment = log_segment_reference(segment),
         .path = log_segment_path(directory, segment->base_offset, LOG_SEGMENT_SUFFIX),
+        .spare_path = spare_path,
+        .spare_bytes = segment->recycled.footer_position + RECYCLED_MARK_BYTES,
     };
     array_reserve(flush->directories, flush->directory_capacity, flush->directory_count + 1);
     flush->directories[flush->directory_count++] = directory;
@@ -154,6 +148,23 @@ static int logged(int result, const char *act, const char *path)
     return result;
 }
 
+/* An operator may have removed the spare, but the steps of the flush rely on a footer. */
+static int open_created(struct log_creation *creation)
+{
+    const char *spare = creation->spare_path;
+    if (spare != NULL) {
+        int result =
+            io_path_exists(spare) ? 0 : recycled_file_prepare(spare, creation->spare_bytes);
+        result = result < 0 ? result : io_path_rename(spare, creation->path);
+        if (result < 0) {
+            return result;
+        }
+        memory_free(creation->spare_path);
+        creation->spare_path = NULL;
+    }
+    return io_file_open(&creation->file, creation->path, IO_OPEN_CREATE);
+}
+
 /* A truncated segment may have left a file of the same name.  The file is empty, or a cut in this
  * flush empties it before the first write.
  *
@@ -166,9 +177,9 @@ int log_flush_make_files(struct log_flush *flush, struct io_file_pool *files,
         if (creation->file != NULL) {
             continue; /* an earlier attempt created it */
         }
-        int result = io_file_open(&creation->file, creation->path, IO_OPEN_CREATE);
+        int result = open_created(creation);
         if (lacks_descriptor(result) && io_file_pool_yield(files)) {
-            result = io_file_open(&creation->file, creation->path, IO_OPEN_CREATE);
+            result = open_created(creation);
         }
         if (logged(result, "making", creation->path) != 0) {
             return result;
@@ -201,25 +212,18 @@ void log_flush_adopt_files(struct log_flush *flush)
     }
 }
 
-void log_flush_seal(struct log_flush *flush)
+void log_flush_sync_files(struct log_flush *flush)
 {
-    require(flush->number > 0);
     for (size_t i = 0; i < flush->segment_count; i++) {
-        if (flush->segments[i]->wal.covered_number != flush->number) {
-            log_flush_barrier(flush, flush->segments[i], NULL);
-        }
+        log_flush_barrier(flush, flush->segments[i], NULL);
     }
     for (size_t i = 0; i < flush->control_log_count; i++) {
-        if (flush->control_logs[i]->wal.covered_number != flush->number) {
-            log_flush_barrier(flush, NULL, flush->control_logs[i]->file);
-        }
+        log_flush_barrier(flush, NULL, flush->control_logs[i]->file);
     }
-    if (flush->note_file != NULL) {
-        log_flush_begin_wal_record(flush, flush->note_file, 0);
-        log_flush_extend(flush, flush->note);
-        buf_release(flush->note.buf);
-        flush->note_file = NULL;
-    }
+}
+
+void log_flush_seal(struct log_flush *flush)
+{
     size_t kept = 0;
     for (size_t i = 0; i < flush->step_count; i++) {
         struct io_flush_step *step = &flush->steps[i];
@@ -284,6 +288,7 @@ void log_flush_clear(struct log_flush *flush)
     }
     for (size_t i = 0; i < flush->creation_count; i++) {
         memory_free(flush->creations[i].path);
+        memory_free(flush->creations[i].spare_path);
         io_file_release(flush->creations[i].file);
         log_segment_release(flush->creations[i].segment);
     }

@@ -19,11 +19,15 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define LOG_FLUSH_STEP_SLICES_MAX 512 /* slices joined into one write */
+
 /* A segment file that must be created before the steps run. */
 struct log_creation {
     struct log_segment *segment; /* a reference */
     char *path;                  /* owned */
-    struct io_file *file;        /* the created file */
+    char *spare_path;            /* of the file that gets this name; owned; NULL: none */
+    uint32_t spare_bytes;
+    struct io_file *file; /* the created file */
 };
 
 /* The vectors keep their memory for the next flush. */
@@ -50,10 +54,8 @@ struct log_flush {
     struct log_creation *creations;
     size_t creation_count;
     size_t creation_capacity;
-    struct io_file *note_file; /* see log_flush_end_with(); NULL: none */
-    struct buf_slice note;     /* with a reference on its buf */
-    uint64_t number;           /* sequence number of the flush */
-    uint64_t write_end;        /* position behind the newest log_flush_write() */
+    uint64_t number;    /* sequence number of the flush */
+    uint64_t write_end; /* position behind the newest log_flush_write() */
     uint64_t bytes;
 };
 
@@ -63,8 +65,6 @@ void log_flush_write(struct log_flush *flush, struct log_segment *segment, struc
  * in `bytes`. */
 void log_flush_begin_wal_record(struct log_flush *flush, struct io_file *file, uint64_t position);
 void log_flush_extend(struct log_flush *flush, struct buf_slice slice);
-/* Lets log_flush_seal() add a write to the beginning of a file, behind all syncs. */
-void log_flush_end_with(struct log_flush *flush, struct io_file *file, struct buf_slice slice);
 uint64_t log_flush_step_bytes(const struct log_flush *flush, size_t place);
 /* Leaves a write out of the sealed flush. */
 void log_flush_skip(struct log_flush *flush, size_t place);
@@ -75,7 +75,9 @@ void log_flush_barrier(struct log_flush *flush, struct log_segment *segment, str
 /* These functions add a sync at the end; the caller names each file only once. */
 void log_flush_sync_segment(struct log_flush *flush, struct log_segment *segment);
 void log_flush_sync_control_log(struct log_flush *flush, struct control_log *control_log);
-void log_flush_create(struct log_flush *flush, struct log_segment *segment, const char *directory);
+/* Takes over spare_path, which only a recycled segment has. */
+void log_flush_create(struct log_flush *flush, struct log_segment *segment, const char *directory,
+                      char *spare_path);
 
 /* Creates the missing files and makes their names durable.  May block.  Each file counts in
  * progress, which may be NULL. */
@@ -83,8 +85,9 @@ int log_flush_make_files(struct log_flush *flush, struct io_file_pool *files,
                          _Atomic uint64_t *progress);
 /* Hands the created files to their segments. */
 void log_flush_adopt_files(struct log_flush *flush);
-/* Adds the final syncs of the files that no WAL record covers, and sets the pointers of the steps.
- */
+/* Adds the final syncs, for a flush without a WAL record. */
+void log_flush_sync_files(struct log_flush *flush);
+/* Sets the pointers of the steps. */
 void log_flush_seal(struct log_flush *flush);
 /* Carries out a sealed flush in the calling thread.  May block. */
 int log_flush_run(struct log_flush *flush);

@@ -60,6 +60,7 @@ int log_open(struct log **log, struct log_stream *stream, const char *directory,
     opened->options = *options;
     log_history_init(&opened->history);
     list_node_init(&opened->cached_node);
+    list_node_init(&opened->backlog.node);
     bool tail_was_cut = false;
     int result = log_recover(opened, &tail_was_cut, error, error_size);
     if (result != 0) {
@@ -86,6 +87,7 @@ void log_free(struct log *log)
     }
     memory_free(log->segments);
     memory_free(log->cuts);
+    memory_free(log->spares);
     memory_free(log->unlinks.bases);
     memory_free(log->found_starts);
     control_log_free(&log->control_log);
@@ -137,6 +139,7 @@ static bool holds_segments_alone(const struct log *log)
 void log_detach(struct log *log)
 {
     require(log_is_idle(log) && holds_segments_alone(log));
+    log_spares_detach(log);
     log_cache_forget(log);
 }
 
@@ -175,6 +178,8 @@ void log_close(struct log *log)
 {
     require(log->submissions == 0 && log->works == 0);
     require(!list_is_linked(&log->cached_node));
+    log_spares_remove(log);
+    log->must_seal = !log->failed && log_segment_is_recycled(log_active(log));
     if (!log->failed && log_submit_blocking(log) == 0) {
         leave_clean(log);
     }
@@ -354,6 +359,7 @@ void log_append_batch(struct log *log, const struct log_entry *entry)
     log_checked_append(&segment->checked, segment->size_bytes, io_now_ns(log->stream->loop));
     log_segment_note(segment, &head);
     log_cache_push(log, &tail_entry);
+    log->backlog.appended_bytes += head.total_bytes;
     log->next_offset = tail_entry.end_offset;
     log->last_index = entry->last_index;
     log_check_invariants(log);

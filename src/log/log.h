@@ -48,6 +48,7 @@
 
 struct log;
 struct log_stream;
+struct log_disk_costs;
 struct io_file_pool;
 
 /* How far a log is known to have come, from a source outside its directory. */
@@ -138,6 +139,8 @@ int log_reset(struct log *log, uint64_t index, uint64_t term, uint64_t start_off
 struct log_stream *log_stream_new(struct io_loop *loop);
 /* Puts the files of all logs into a pool, which outlives the stream.  No log is open yet. */
 void log_stream_set_files(struct log_stream *stream, struct io_file_pool *files);
+/* Shares the measurements of the disk with other streams.  They outlive this one. */
+void log_stream_set_costs(struct log_stream *stream, struct log_disk_costs *costs);
 void log_stream_free(struct log_stream *stream);
 
 /* One log's part of a submit: everything appended or truncated since its previous submit, and
@@ -156,12 +159,16 @@ struct log_write {
  * appends. */
 bool log_is_dirty(const struct log *log);
 
-/* Submits the writes of all dirty logs of a turn.  While a flush runs, submits gather and are then
- * flushed together.  The loop calls done(owner, write_id, result) for each write, in order, once it
- * and all earlier ones are durable.  A negative result means that the disk failed; then every later
- * write of this stream fails as well. */
+/* Submits the writes of all dirty logs of a turn.  A log's submits gather until its next flush
+ * starts, which takes all changes up to then.  The loop calls done(owner, write_id, result) for
+ * each write once it is durable, in order within each log.  A negative result means that the disk
+ * failed; then every unfinished or later write of this stream fails as well. */
 void log_stream_submit(struct log_stream *stream, const struct log_write *writes, size_t count,
                        void (*done)(void *owner, uint64_t write_id, int result));
+
+/* Lets busy logs overwrite the files of deleted segments, whose records then stay on the disk for
+ * so long at most.  0 ends that, and frees their space. */
+void log_stream_recycle(struct log_stream *stream, uint64_t recycle_ms);
 
 /* Lowers the memory in which the stream's logs may keep saved batches. */
 void log_stream_limit_cache(struct log_stream *stream, uint64_t bytes);
@@ -179,6 +186,7 @@ struct log_stream_stats {
     struct counter wal_flushes;   /* flushes that wrote to the write-ahead stream */
     struct counter wal_bytes;     /* bytes that they wrote there */
     struct counter wal_overflows; /* flushes that found no space in it */
+    struct counter recycled_segments;
     struct counter wal_write_backs;
     struct counter wal_live_bytes; /* gauge: bytes that a start after a crash would replay */
 };
@@ -189,9 +197,9 @@ struct log_flush_times {
     uint64_t end_ns;
     uint64_t sync_ns; /* the part between them in which the flush waited for syncs */
 };
-/* Returns the times of the newest finished flush of the log's stream. */
+/* Returns the times of the log's newest finished flush. */
 const struct log_flush_times *log_newest_flush(const struct log *log);
-/* Returns how long the running flush has not finished another file, or 0 when no flush runs.  The
+/* Returns how long the flushes have made no progress, or 0 when no write waits.  The
  * function notices progress only when it is called, so call it regularly. */
 uint64_t log_stream_waits_ns(struct log_stream *stream);
 

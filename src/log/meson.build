@@ -5,12 +5,14 @@ log_sources = files(
   'control_log.c',
   'control_log_replay.c',
   'create.c',
+  'disk_costs.c',
   'fetch.c',
   'fetch_records.c',
   'fetch_shape.c',
   'fetched.c',
   'find_time.c',
   'flush.c',
+  'flush_job.c',
   'history.c',
   'index.c',
   'load.c',
@@ -33,7 +35,7 @@ log_sources = files(
   'works.c',
   'write_age.c',
 )
-foreach part : ['wal', 'compaction']
+foreach part : ['wal', 'compaction', 'recycling']
   subdir(part)
 endforeach
 log_library = static_library('log', log_sources,

@@ -21,6 +21,7 @@
 #include "base/memory.h"
 #include "log/compaction/compact_pass.h"
 #include "log/create.h"
+#include "log/recycling/recycled_file.h"
 #include "log/state.h"
 #include "log/verify.h"
 #include "log/works.h"
@@ -58,7 +59,7 @@ struct recovery {
     uint64_t active_file_size;
     uint64_t *obsolete; /* base offsets of files that do not belong to the log */
     size_t obsolete_count;
-    uint64_t *unfinished; /* base offsets of segments that a compaction did not finish */
+    char **unfinished; /* paths of spares, and of segments that a compaction did not finish */
     size_t unfinished_count;
     char *error;
     size_t error_size;
@@ -118,10 +119,12 @@ static bool visit_name(const char *name, void *context)
         recovery->found_compaction = true;
     } else if (strcmp(name, SNAPSHOT_NAME) == 0) {
         recovery->found_snapshot = true;
-    } else if (parse_name(name, COMPACT_SUFFIX, &base)) {
-        recovery->unfinished = memory_reallocate(
-            recovery->unfinished, (recovery->unfinished_count + 1) * sizeof(uint64_t));
-        recovery->unfinished[recovery->unfinished_count++] = base;
+    } else if (parse_name(name, COMPACT_SUFFIX, &base) ||
+               parse_name(name, LOG_SPARE_SUFFIX, &base)) {
+        recovery->unfinished = memory_reallocate(recovery->unfinished,
+                                                 (recovery->unfinished_count + 1) * sizeof(char *));
+        recovery->unfinished[recovery->unfinished_count++] =
+            log_path(recovery->log->directory, name);
     } else if (parse_name(name, LOG_SEGMENT_SUFFIX, &base)) {
         array_reserve(recovery->bases, recovery->base_capacity, recovery->base_count + 1);
         recovery->bases[recovery->base_count++] = base;
@@ -258,6 +261,7 @@ static int read_control_log(struct recovery *recovery)
 
 /* ---- Segments ---- */
 
+/* The old bytes of a recycled segment do not count in file_size. */
 static int open_segment(struct recovery *recovery, uint64_t base, struct log_segment **segment,
                         uint64_t *file_size)
 {
@@ -271,10 +275,15 @@ static int open_segment(struct recovery *recovery, uint64_t base, struct log_seg
     if (result == 0) {
         result = io_file_modified_ms((*segment)->file, &(*segment)->modified_ms);
     }
+    if (result == 0) {
+        result = recycled_file_find_end(*segment, &recovery->state.checkpoint, file_size);
+    }
     if (result != 0) {
         log_segment_release(*segment);
         *segment = NULL;
-        return failed(recovery, "cannot open a segment", result);
+        return result == -EBADMSG ? damaged_segment(recovery, base, *file_size,
+                                                    "a write that had been made durable is damaged")
+                                  : failed(recovery, "cannot open a segment", result);
     }
     (*segment)->exists = true;
     return 0;
@@ -342,7 +351,7 @@ static int recover_closed(struct recovery *recovery, struct log_segment *segment
                                "the segment after this one is missing");
     }
     segment->submitted_bytes = segment->size_bytes;
-    if (!segment->index_is_unsaved) {
+    if (!segment->index_is_unsaved && !log_segment_is_recycled(segment)) {
         io_file_release(segment->file);
         segment->file = NULL;
     }
@@ -435,7 +444,7 @@ static int discard_stale(struct recovery *recovery, uint64_t base)
 {
     require(recovery->ends_at_truncation);
     struct log_segment *segment;
-    uint64_t file_size;
+    uint64_t file_size = 0;
     int result = open_segment(recovery, base, &segment, &file_size);
     if (result != 0) {
         return result;
@@ -608,6 +617,15 @@ static int check_durable(struct recovery *recovery)
 
 /* ---- Repairing ---- */
 
+static int seal_recycled(struct recovery *recovery)
+{
+    int result = 0;
+    for (size_t i = 0; result == 0 && i < recovery->log->segment_count; i++) {
+        result = recycled_file_seal(recovery->log->segments[i]);
+    }
+    return result;
+}
+
 /* Cuts the last segment after its last good batch. */
 static int cut_data(struct recovery *recovery)
 {
@@ -634,9 +652,7 @@ static int remove_unfinished(struct recovery *recovery)
 {
     int result = 0;
     for (size_t i = 0; result == 0 && i < recovery->unfinished_count; i++) {
-        char *path = compact_path(recovery->log->directory, recovery->unfinished[i]);
-        result = io_path_remove(path);
-        memory_free(path);
+        result = io_path_remove(recovery->unfinished[i]);
     }
     return result;
 }
@@ -696,7 +712,8 @@ static int sync_before_changes(struct recovery *recovery)
                    recovery->obsolete_count > 0 || recovery->unfinished_count > 0 ||
                    is_control_log_worn(recovery);
     for (size_t i = 0; i < log->segment_count; i++) {
-        changes = changes || log->segments[i]->index_is_unsaved;
+        changes = changes || log->segments[i]->index_is_unsaved ||
+                  log_segment_is_recycled(log->segments[i]);
     }
     return log->is_unsettled && changes ? sync_found(log) : 0;
 }
@@ -707,6 +724,7 @@ static int repair(struct recovery *recovery)
 {
     static int (*const steps[])(struct recovery *) = {
         sync_before_changes,
+        seal_recycled,
         cut_data,
         remove_obsolete,
         remove_unfinished,
@@ -748,7 +766,7 @@ static int recover_new(struct recovery *recovery)
     }
     for (size_t i = 0; i < recovery->base_count; i++) {
         struct log_segment *segment;
-        uint64_t file_size;
+        uint64_t file_size = 0;
         int result = open_segment(recovery, recovery->bases[i], &segment, &file_size);
         if (result != 0) {
             return result;
@@ -849,6 +867,9 @@ int log_recover(struct log *log, bool *tail_was_cut, char *error, size_t error_s
     control_log_state_free(&recovery.state);
     memory_free(recovery.bases);
     memory_free(recovery.obsolete);
+    for (size_t i = 0; i < recovery.unfinished_count; i++) {
+        memory_free(recovery.unfinished[i]);
+    }
     memory_free(recovery.unfinished);
     return result;
 }

@@ -121,6 +121,7 @@ bool log_apply_retention(struct log *log, const struct log_retention *retention,
     log->found_starts = NULL;
     uint64_t first_offset = log->segments[count - 1]->end_offset;
     ensure(first_offset > log->history.first_offset);
+    log_spares_choose(log, count);
     if (count == log->segment_count) {
         log_segments_push(log, log_segment_new(first_offset, log->options.index_interval_bytes));
     }
@@ -184,6 +185,7 @@ static void forget_everything(struct log *log)
         log_segment_release(log->cuts[i].segment);
     }
     log->cut_count = 0;
+    log_spares_remove(log);
     memory_free(log->found_starts);
     log->found_starts = NULL;
     memory_free(log->control_log.pending);

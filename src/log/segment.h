@@ -22,6 +22,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* A file with old bytes behind its batches (recycling/recycled_file.h).  Zeroed: an ordinary one.
+ */
+struct log_recycled {
+    uint32_t footer_position;
+    uint32_t mark_position; /* end of the batches that flushes have captured */
+    uint32_t flushes;
+    uint32_t barriers; /* further syncs within these flushes */
+};
+
 struct log_segment {
     uint32_t references;
     uint64_t base_offset;
@@ -54,12 +63,18 @@ struct log_segment {
     uint64_t read_offset;
     uint64_t read_position; /* 0: none */
     struct log_wal_mark wal;
+    struct log_recycled recycled;
     struct log_checked checked;
     struct log_index index;
 };
 
 #define LOG_SEGMENT_SUFFIX ".log"
 #define LOG_INDEX_SUFFIX ".index"
+
+static inline bool log_segment_is_recycled(const struct log_segment *segment)
+{
+    return segment->recycled.footer_position != 0;
+}
 
 struct log_segment *log_segment_new(uint64_t base_offset, uint64_t index_interval_bytes);
 struct log_segment *log_segment_reference(struct log_segment *segment);

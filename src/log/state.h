@@ -16,6 +16,7 @@
 #include "log/control_log.h"
 #include "log/history.h"
 #include "log/log.h"
+#include "log/recycling/spares.h"
 #include "log/segment.h"
 #include "log/tail.h"
 
@@ -36,16 +37,40 @@ struct log_unlinks {
     size_t count;
 };
 
+enum log_queue_kind {
+    LOG_QUEUE_WAL,   /* small appends, which share one flush and one WAL record */
+    LOG_QUEUE_SMALL, /* other small writes; each log has its own flush */
+    LOG_QUEUE_LARGE, /* likewise */
+    LOG_QUEUE_KINDS,
+};
+
+/* A log's place in the group commit (stream.c). */
+struct log_backlog {
+    uint32_t waiting_count;  /* submissions that no flush has captured */
+    uint32_t flushing_count; /* submissions in the running flush; 0: none runs */
+    uint32_t first;          /* places of the submissions in the stream */
+    uint32_t last;
+    uint32_t usual_bytes;     /* moving average of the flushes */
+    enum log_queue_kind kind; /* of the queue that holds node */
+    struct list_node node;
+    uint64_t queued_ns;      /* time at which the log joined that queue */
+    uint64_t appended_bytes; /* since the last capture */
+    uint64_t counted_bytes;  /* the part of them that the stream counts as unflushed */
+    struct log_flush_times newest_flush;
+};
+
 struct log {
     /* Every turn reads these fields for each active group.  They stand together because, with
      * thousands of groups, each further cache line costs time. */
     uint64_t last_index;
     uint64_t commit_index;
     uint64_t sequence;           /* of the newest append */
-    uint64_t submitted_sequence; /* of the newest append that the stream has taken */
+    uint64_t submitted_sequence; /* of the newest append that a flush has captured */
     /* Index at which the candidate checkpoint may be written; 0: no candidate. */
     uint64_t candidate_index;
     size_t cut_count;
+    bool must_seal; /* the next flush seals the last segment, if that is a recycled one */
+    struct log_backlog backlog;
     struct control_log control_log;
     struct log_history history;
 
@@ -75,6 +100,7 @@ struct log {
     uint64_t truncations;
     struct log_cut *cuts; /* cut_count elements */
     struct log_unlinks unlinks;
+    struct log_spares *spares; /* NULL: none, and no recycled segment */
 
     struct log_checkpoint checkpoint; /* newest one on disk */
     /* Base of the segment that the newest durable checkpoint names; 0: none. */

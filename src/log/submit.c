@@ -17,6 +17,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "log/cache.h"
+#include "log/recycling/overwrite.h"
 #include "log/save_index.h"
 #include "log/stream.h"
 #include "log/wal/wal.h"
@@ -29,10 +30,30 @@ static bool checkpoint_is_due(const struct log *log)
     return log->candidate_index > 0 && log->candidate_index <= log->commit_index;
 }
 
-bool log_is_dirty(const struct log *log)
+bool log_submit_has_changes(const struct log *log)
 {
     return log->control_log.pending_length > 0 || log->submitted_sequence < log->sequence ||
-           log->cut_count > 0 || checkpoint_is_due(log);
+           log->cut_count > 0 || log->must_seal || checkpoint_is_due(log);
+}
+
+static bool records_go_first(const struct log *log)
+{
+    return log->control_log.pending_goes_first && log->submitted_sequence < log->sequence;
+}
+
+/* A checkpoint is no append: it overwrites an earlier one. */
+bool log_submit_only_appends(const struct log *log)
+{
+    bool overwrites =
+        log->submitted_sequence < log->sequence && log_segment_is_recycled(log_active(log));
+    return !overwrites && !log->must_seal && log->cut_count == 0 && !records_go_first(log) &&
+           log_active(log)->exists && !checkpoint_is_due(log);
+}
+
+/* A log that waits for a flush needs no further submit, because the flush takes all its changes. */
+bool log_is_dirty(const struct log *log)
+{
+    return log->backlog.waiting_count == 0 && log_submit_has_changes(log);
 }
 
 static void sync_control_log_at_end(struct log *log, struct log_flush *flush)
@@ -51,6 +72,19 @@ static void sync_segment_at_end(struct log_segment *segment, struct log_flush *f
     }
 }
 
+/* The earlier writes of the flush become durable first, because only an end mark explains them when
+ * they are torn. */
+static void seal(struct log_segment *segment, struct log_flush *flush)
+{
+    if (log_segment_is_recycled(segment)) {
+        if (segment->flush_number == flush->number) {
+            log_flush_barrier(flush, segment, NULL);
+        }
+        log_overwrite_seal(flush, segment);
+        sync_segment_at_end(segment, flush);
+    }
+}
+
 /* Takes over the only reference on content. */
 static void write_control_log(struct log *log, struct log_flush *flush, struct buf *content,
                               uint64_t position)
@@ -65,9 +99,7 @@ static void write_control_log(struct log *log, struct log_flush *flush, struct b
 static void capture_records(struct log *log, struct log_flush *flush)
 {
     uint64_t position;
-    /* This barrier is needed even without batches, as the next submit may add some to the same
-     * flush. */
-    bool goes_first = log->control_log.pending_goes_first;
+    bool goes_first = records_go_first(log);
     struct buf *content = control_log_take(&log->control_log, &position);
     ensure(content != NULL || !goes_first);
     if (content != NULL) {
@@ -106,6 +138,7 @@ static void capture_cuts(struct log *log, struct log_flush *flush)
         struct log_cut *cut = &log->cuts[i];
         int result = open_for_cut(log, cut->segment);
         if (result == 0) {
+            seal(cut->segment, flush);
             log_flush_truncate(flush, cut->segment, cut->size_bytes);
             log_flush_barrier(flush, cut->segment, NULL);
             sync_segment_at_end(cut->segment, flush);
@@ -121,15 +154,19 @@ static void capture_cuts(struct log *log, struct log_flush *flush)
 
 /* Creates a segment's file.  Everything that this flush writes to the previous segment must be
  * durable first. */
-static void capture_creation(struct log *log, struct log_flush *flush, struct log_segment *segment)
+static void capture_creation(struct log *log, struct log_flush *flush, struct log_segment *segment,
+                             bool may_recycle)
 {
     require(!segment->exists && segment->submitted_bytes == 0);
     segment->exists = true;
-    log_flush_create(flush, segment, log->directory);
+    log_flush_create(flush, segment, log->directory,
+                     may_recycle ? log_spares_take(log, segment) : NULL);
     if (segment->base_offset > log->segments[0]->base_offset) {
         struct log_segment *before = log_segment_of_offset(log, segment->base_offset - 1);
         ensure(before->submitted_bytes == before->size_bytes);
-        if (before->flush_number == flush->number) {
+        if (log_segment_is_recycled(before)) {
+            seal(before, flush);
+        } else if (before->flush_number == flush->number) {
             log_flush_barrier(flush, before, NULL);
         }
     }
@@ -138,24 +175,30 @@ static void capture_creation(struct log *log, struct log_flush *flush, struct lo
     }
 }
 
-static void capture_batches(struct log *log, struct log_flush *flush)
+/* After a cut, a file of a new segment's name may exist, which no spare may replace. */
+static void capture_batches(struct log *log, struct log_flush *flush, bool has_cuts)
 {
     require(log->cut_count == 0); /* a cut goes before the batches that follow it */
     /* After retention the first segment may be empty and without a file, though the log's start
      * names it. */
     if (!log->segments[0]->exists) {
-        capture_creation(log, flush, log->segments[0]);
+        capture_creation(log, flush, log->segments[0], false);
     }
     size_t place = log_tail_first_after(&log->tail, log->submitted_sequence);
-    for (; place < log->tail.count; place++) {
+    while (place < log->tail.count) {
         const struct log_tail_entry *entry = log_tail_at(&log->tail, place);
         struct log_segment *segment = entry->segment;
         if (!segment->exists) {
-            capture_creation(log, flush, segment);
+            capture_creation(log, flush, segment, !has_cuts);
         }
         ensure(segment->submitted_bytes == entry->position);
-        log_flush_write(flush, segment, NULL, entry->position, &entry->payload);
-        segment->submitted_bytes = entry->position + entry->payload.length_bytes;
+        if (log_segment_is_recycled(segment)) {
+            place = log_overwrite(log, flush, place);
+        } else {
+            log_flush_write(flush, segment, NULL, entry->position, &entry->payload);
+            segment->submitted_bytes = entry->position + entry->payload.length_bytes;
+            place++;
+        }
         ensure(segment->submitted_bytes <= segment->size_bytes);
         sync_segment_at_end(segment, flush);
     }
@@ -192,9 +235,14 @@ static struct log_checkpoint end_of(const struct log *log)
 void log_submit_capture(struct log *log, struct log_flush *flush, struct log_unit *unit)
 {
     log_check_invariants(log);
+    bool has_cuts = log->cut_count > 0;
     capture_records(log, flush);
     capture_cuts(log, flush);
-    capture_batches(log, flush);
+    if (log->must_seal) {
+        seal(log_active(log), flush);
+        log->must_seal = false;
+    }
+    capture_batches(log, flush, has_cuts);
     capture_checkpoint(log, flush);
     unit->step_end = flush->step_count;
     unit->sequence = log->sequence;
@@ -203,6 +251,7 @@ void log_submit_capture(struct log *log, struct log_flush *flush, struct log_uni
     unit->checkpointed_base = log->checkpoint.sequence > 0 ? log->checkpoint.segment_base : 0;
     unit->reached = end_of(log);
     unit->reached_index = log->last_index;
+    unit->first_offset = log->history.first_offset;
     unit->unlinks = log->unlinks;
     log->unlinks = (struct log_unlinks){0};
     ensure(log->control_log.pending_length == 0 && log->cut_count == 0);
@@ -222,6 +271,7 @@ int log_submit_blocking(struct log *log)
     result = log_flush_make_files(&flush, log->stream->files, NULL);
     if (result == 0) {
         log_flush_adopt_files(&flush);
+        log_flush_sync_files(&flush);
         log_flush_seal(&flush);
         result = log_flush_run(&flush);
     }
@@ -315,7 +365,9 @@ void log_submit_completed(struct log_unit *unit)
     consider_checkpoint(log, unit);
     for (size_t i = 0; i < unit->unlinks.count; i++) {
         uint64_t base_offset = unit->unlinks.bases[i];
-        log_work_remove_files(log, base_offset, log_find_segment(log, base_offset) == NULL);
+        if (base_offset >= unit->first_offset || !log_spares_adopt(log, base_offset)) {
+            log_work_remove_files(log, base_offset, log_find_segment(log, base_offset) == NULL);
+        }
     }
     log_note_saved(log);
     log_check_invariants(log);

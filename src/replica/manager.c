@@ -108,6 +108,9 @@ struct replica_manager *replica_manager_new(const struct replica_manager_options
     init_lists(manager);
     replica_frame_reader_init(&manager->reader);
     manager->stream = log_stream_new(manager->loop);
+    if (manager->options.disk_costs != NULL) {
+        log_stream_set_costs(manager->stream, manager->options.disk_costs);
+    }
     back_pressure_begin(manager);
     replica_open_files_begin(manager);
     replica_turn_begin(manager);
@@ -163,6 +166,11 @@ void replica_manager_refuse_data(struct replica_manager *manager, bool refuses)
 {
     manager->refuses_data = refuses;
     log_stream_spare_disk(manager->stream, refuses);
+}
+
+void replica_manager_recycle_segments(struct replica_manager *manager, uint64_t recycle_ms)
+{
+    log_stream_recycle(manager->stream, recycle_ms);
 }
 
 void replica_manager_allow_reserve(struct replica_manager *manager, uint64_t bytes)

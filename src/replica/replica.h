@@ -35,6 +35,7 @@
 #include "base/uuid.h"
 #include "io/shard.h"
 #include "io/stream.h"
+#include "log/disk_costs.h"
 #include "log/log.h"
 #include "raft/membership.h"
 #include "replica/applier.h"
@@ -59,8 +60,9 @@ struct replica_manager_options {
     uint32_t heartbeat_ms;
     uint32_t election_ms;              /* default 500; the timeout is drawn from [n, 2n) */
     uint64_t learner_bytes_per_second; /* for the backlog of all learners; 0: no bound */
-    /* The managers of a broker share these four.  NULL: this manager is alone, or has no limit. */
+    /* The managers of a broker share these five.  NULL: this manager is alone, or has no limit. */
     _Atomic uint64_t *learner_due_ns; /* when the rate has paid for all sends so far */
+    struct log_disk_costs *disk_costs;
     struct shared_limit *unflushed_limit;
     struct shared_limit *unsent_limit;
     struct shared_limit *cache_limit;
@@ -134,6 +136,8 @@ void replica_manager_refuse_data(struct replica_manager *manager, bool refuses);
 /* Lets these followers still take so many bytes of uncommitted batches, until the next call.  A
  * leader that knows their refusal sends only those that stand before a control entry. */
 void replica_manager_allow_reserve(struct replica_manager *manager, uint64_t bytes);
+/* See log_stream_recycle(). */
+void replica_manager_recycle_segments(struct replica_manager *manager, uint64_t recycle_ms);
 
 /* While set, the replicas here campaign one election timeout later, so that others win if they can.
  */

@@ -3,7 +3,7 @@
 Run as a program, it makes an archive for released/ with any build of the broker:
 
     /usr/bin/python3 tests/integration/stored_content.py FLOTILLAD ARCHIVE [--no-users] [--no-transactions] [--no-queues] [--no-archive]
-        [--no-registry] [--no-recovery] [--no-balance]
+        [--no-registry] [--no-recovery] [--no-balance] [--no-recycling]
 
 Archives never change, so check() must go on accepting what fill() wrote at any time."""
 import argparse
@@ -15,6 +15,7 @@ import tempfile
 
 import confluent_kafka
 
+import recycling
 import stored_archive
 import stored_queues
 import stored_schemas
@@ -206,7 +207,7 @@ def lose_majority(cluster):
     cluster.wait_until_ready()
 
 
-def make_archive(cluster, path, has_transactions, has_queues, has_archive):
+def make_archive(cluster, path, has_transactions, has_queues, has_archive, has_recycling):
     cluster.brokers[3].replace_disk()  # leaves a given-up directory
     cluster.wait_until_ready()
     fill(cluster)
@@ -234,6 +235,9 @@ def make_archive(cluster, path, has_transactions, has_queues, has_archive):
         stored_schemas.check_snapshots(cluster)
     if has_archive:
         cluster.tool("backup", "create")
+    if has_recycling:
+        recycling.create(cluster)
+        recycling.append_until_recycled(cluster)
     crash(cluster)
     with tarfile.open(path, "w:xz") as archive:
         for broker in cluster.brokers.values():
@@ -254,11 +258,14 @@ def main():
     parser.add_argument("--no-registry", action="store_true", help="for builds without the schema registry")
     parser.add_argument("--no-balance", action="store_true", help="for builds without drains and explicit assignments")
     parser.add_argument("--no-recovery", action="store_true", help="for builds whose recovery skips no ids")
+    parser.add_argument("--no-recycling", action="store_true", help="for builds without recycled segments")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
         cluster = Cluster(directory, registry=not options.no_registry, **CONFIG, **({} if options.no_users else USERS))
         for broker in cluster.brokers.values():
             broker.program = options.program
+            if not options.no_recycling:
+                broker.extra.update(recycling.CONFIG)
             if not options.no_queues:
                 broker.extra.update(stored_queues.CONFIG)
             if not options.no_transactions:
@@ -272,7 +279,8 @@ def main():
                 lose_majority(cluster)
             if not options.no_balance:
                 assign_and_drain(cluster)
-            make_archive(cluster, options.archive, not options.no_transactions, not options.no_queues, not options.no_archive)
+            make_archive(cluster, options.archive, not options.no_transactions, not options.no_queues, not options.no_archive,
+                         not options.no_recycling)
         finally:
             cluster.end()
 

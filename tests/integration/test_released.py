@@ -8,6 +8,7 @@ import tarfile
 
 import pytest
 
+import recycling
 import stored_archive
 import stored_content
 import stored_queues
@@ -60,6 +61,14 @@ def test_stored_transactions_and_members_go_on(make_cluster):
         for protocol in stored_transactions.PROTOCOLS:
             stored_transactions.go_on(cluster, layer, protocol, commits=protocol == committing)
     assert "damaged" not in cluster.all_logs()
+
+
+def test_a_stored_recycled_segment_ends_with_its_last_batch(make_cluster):
+    cluster = unpack(make_cluster(**stored_content.CONFIG, **stored_content.USERS), RELEASED / "format13-recycling.tar.xz")
+    paths = [recycling.recycled_files(broker)[0] for broker in cluster.brokers.values()]
+    end = recycling.checked_end(cluster.start())
+    assert end > int(paths[0].stem)
+    wait_for(lambda: all(path.read_bytes().endswith(recycling.value_at(end - 1).encode() + bytes(1)) for path in paths), "the cuts")
 
 
 def test_a_stored_share_group_goes_on(make_cluster):

@@ -214,6 +214,8 @@ struct broker_config {
     uint64_t compaction_bytes_per_second; /* on each shard; 0: no limit */
     uint64_t disk_reserve_bytes;          /* 0: no reserve */
     uint64_t catch_up_bytes_per_second;   /* to new replicas, from all shards; 0: no limit */
+    uint64_t segment_recycle_ms;          /* 0: no recycling */
+    uint64_t wal_threshold_bytes;         /* 0: measured */
     uint64_t page_cache_keep_ms;          /* after a partition's last read; 0: no limit */
     uint64_t scrub_bytes_per_second;      /* reading to find damage, on all shards; 0: no search */
     uint64_t scrub_interval_ms;           /* shortest time between the starts of two searches */

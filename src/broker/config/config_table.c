@@ -483,6 +483,12 @@ static const struct config_row rows[] = {
         "disk_reserve_bytes", disk_reserve_bytes, "268435456", 0, INT64_MAX, "",
         "Free disk space below which the broker takes no new data. 0: no reserve; a full disk ends "
         "the broker."),
+    UINT("segment_recycle_ms", segment_recycle_ms, "600000", 0, INT32_MAX, "",
+         "Longest time for which a busy partition keeps the file of a segment that retention has "
+         "deleted, to overwrite it with a new segment. 0: files are removed at once."),
+    UINT("wal_threshold_bytes", wal_threshold_bytes, "0", 0, 1 << 20, "",
+         "Size up to which a partition's append shares a sync through the write-ahead stream, and "
+         "is written twice. 0: the broker chooses by the disk's measured costs."),
     UINT("page_cache_keep_ms", page_cache_keep_ms, "300000", 0, INT32_MAX, "",
          "Time after a partition's last read for which its leader leaves large writes in the page "
          "cache. 0: also without any read."),

@@ -18,6 +18,7 @@
 #include <string.h>
 
 #define LOOK_NS 1000000000ull
+#define RECYCLING_FREE_DIVISOR 10
 #define LOOKS_PER_RESERVE 8
 #define LOOK_BYTES_MIN (256u << 10)
 #define FILES_MIN 256u /* enough for some dozens of new partitions */
@@ -125,6 +126,16 @@ static uint64_t usable_reserve_bytes(const struct disk_space *looked)
            shard->broker->shard_count;
 }
 
+/* Spare files leave long before the broker would refuse data. */
+static bool may_recycle(const struct disk_space *looked)
+{
+    const struct broker_shard *shard = looked->shard;
+    const struct io_free_space *measured = &looked->measured;
+    return shard->data_format >= DATA_FORMAT_RECYCLING && !is_short(looked) &&
+           less(measured->free_bytes, shard->config->disk_reserve_bytes) >=
+               measured->total_bytes / RECYCLING_FREE_DIVISOR;
+}
+
 static void looked_at(struct io_work *work)
 {
     struct disk_space *looked = container_of(work, struct disk_space, work);
@@ -136,6 +147,8 @@ static void looked_at(struct io_work *work)
         return;
     }
     looked->known = looked->measured;
+    replica_manager_recycle_segments(shard->replicas,
+                                     may_recycle(looked) ? shard->config->segment_recycle_ms : 0);
     replica_manager_allow_reserve(shard->replicas, usable_reserve_bytes(looked));
     if (is_short(looked) != shard->is_short_of_space) {
         set_short(shard, !shard->is_short_of_space, &looked->measured);

@@ -160,6 +160,7 @@ static void job_succeeded(struct log_wal *wal, enum wal_job job)
         return;
     }
     wal->first_generation = wal->generation;
+    log_disk_costs_note_write_back(wal->stream->costs, wal->previous_generation_bytes);
     counter_add(&wal->stream->stats.wal_write_backs, 1);
     counter_set(&wal->stream->stats.wal_live_bytes, wal->generation_bytes);
     if (wal->generation_bytes == 0) {
@@ -313,10 +314,10 @@ void log_wal_record_added(struct log_wal *wal, uint32_t length_bytes)
     counter_add(&stats->wal_live_bytes, length_bytes);
 }
 
-void log_wal_flush_ended(struct log_wal *wal)
+void log_wal_flush_ended(struct log_wal *wal, bool has_record)
 {
     if (wal != NULL) {
-        wal->is_record_flying = false;
+        wal->is_record_flying = wal->is_record_flying && !has_record;
         log_wal_advance(wal);
     }
 }
@@ -379,12 +380,12 @@ bool log_stream_end_wal(struct log_stream *stream, bool is_hurried)
     }
     wal->is_ending = true;
     /* A flush may wait for a write-back. */
-    if (is_hurried && !stream->is_flying && !wal->deferred.is_writing) {
+    if (is_hurried && stream->submission_count == 0 && !wal->deferred.is_writing) {
         atomic_store(&wal->is_abandoned, true);
         wal_deferred_clear(wal); /* the replay writes them */
     }
     log_wal_advance(wal);
-    return wal->job == WAL_JOB_NONE && !stream->is_flying && !wal->deferred.is_writing;
+    return wal->job == WAL_JOB_NONE && stream->submission_count == 0 && !wal->deferred.is_writing;
 }
 
 bool log_leave_wal(struct log *log)

@@ -47,7 +47,7 @@
 int wal_salvage(const char *directory, const char *logs_folder, bool are_logs_given_up, char *error,
                 size_t error_size);
 
-struct log_batch_of_units;
+struct log_flush_job;
 
 enum wal_job {
     WAL_JOB_NONE,
@@ -121,16 +121,30 @@ static inline bool log_wal_holds(const struct log_wal *wal, const struct log_wal
     return wal != NULL && mark->generation >= wal->first_generation;
 }
 
+static inline bool log_wal_is_writing_deferred(const struct log_wal *wal)
+{
+    return wal != NULL && wal->deferred.is_writing;
+}
+
 /* Asks that the write-back of a generation begins within delay_ns, if the generation is live. */
 void log_wal_hurry(struct log_wal *wal, uint64_t generation, uint64_t delay_ns);
 /* Notes that a flush has ended, and starts a job that is due. */
-void log_wal_flush_ended(struct log_wal *wal);
+void log_wal_flush_ended(struct log_wal *wal, bool has_record);
 void log_wal_free(struct log_wal *wal);
 
-/* wal_record.c: returns false when the flush cuts a segment that a live generation holds, or while
- * deferred appends are written.  The flush must then wait for log_stream_resume(). */
-bool log_wal_admits(struct log_wal *wal, const struct log_batch_of_units *batch);
-/* Adds a record to a flush that is about to be sealed, and marks the files that it covers. */
-void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch);
+/* wal_record.c: returns false when the flush cuts a segment that a live generation holds.  The
+ * flush must then wait for log_stream_resume(). */
+bool log_wal_admits(struct log_wal *wal, const struct log_flush *flush);
+/* Returns whether a record could stand in for the syncs of the log's changes. */
+bool log_wal_may_cover(const struct log_wal *wal, const struct log *log);
+
+/* These functions are only for logs that a record may cover. */
+
+/* Adds the log's changes to the length of the next record, which begins at 0.  Returns false when
+ * they do not fit. */
+bool log_wal_make_room(const struct log_wal *wal, const struct log *log, uint64_t *record_bytes);
+void log_wal_note_overflow(struct log_wal *wal);
+/* Adds that record to the flush, in place of its syncs. */
+void log_wal_cover(struct log_wal *wal, struct log_flush_job *job);
 
 #endif

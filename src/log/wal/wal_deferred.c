@@ -79,6 +79,8 @@ static void written(struct io_flush *submitted)
     struct log_wal *wal = container_of(submitted, struct log_wal, deferred.submitted);
     struct wal_deferred *deferred = &wal->deferred;
     deferred->is_writing = false;
+    log_disk_costs_end_flush(wal->stream->costs, (struct log_disk_work){0},
+                             io_now_ns(wal->stream->loop));
     if (submitted->result != 0) {
         log_wal_fail(wal, submitted->result);
     } else {
@@ -107,7 +109,6 @@ void wal_deferred_write(struct log_wal *wal)
             place = batch->next;
         } while (place != 0);
     }
-    flush->number = UINT64_MAX;
     log_flush_seal(flush);
     deferred->is_writing = true;
     deferred->submitted = (struct io_flush){
@@ -117,6 +118,7 @@ void wal_deferred_write(struct log_wal *wal)
         .progress = &wal->progress,
     };
     list_node_init(&deferred->submitted.node);
+    log_disk_costs_begin_flush(wal->stream->costs, io_now_ns(wal->stream->loop));
     io_flush_submit(wal->stream->loop, &deferred->submitted);
 }
 

@@ -47,7 +47,7 @@ struct wal_deferred {
     uint64_t block_bytes;  /* of the blocks that the batches will add to their segments */
     bool is_full;          /* the reserve has no space for another record like the last one */
     struct io_timer timer; /* runs from the first deferred append until its write is due */
-    bool is_writing;       /* flushes wait meanwhile */
+    bool is_writing;       /* the next record waits meanwhile */
     struct log_flush flush;
     struct io_flush submitted;
 };

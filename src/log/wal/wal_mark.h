@@ -11,9 +11,6 @@
 
 struct log_wal_mark {
     uint64_t generation;      /* newest WAL generation with bytes of the file; 0: none */
-    uint64_t covered_number;  /* of the newest flush whose record stands in for the file's sync */
-    uint64_t flush_number;    /* of the flush that flush_bytes describes */
-    uint64_t flush_bytes;     /* bytes that this flush appends; any other step counts as too many */
     uint64_t deferred_number; /* among the segments with deferred appends, from 1; 0: has none */
 };
 

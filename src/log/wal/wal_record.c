@@ -1,23 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * wal_record.c -- chooses the files of a flush that a record covers, and adds the record's steps.
+ * wal_record.c -- adds the steps of a WAL record to a flush.
  *
- * A record covers a file if the flush does nothing to it but append a little.  The record follows
- * all writes and barriers, where the sync of the file would stand, so the order of submit.c holds.
+ * A record covers only flushes that append and need no barrier, so the order of submit.c holds.
  */
 #include "base/array.h"
 #include "base/crc32c.h"
 #include "log/stream.h"
 #include "log/wal/wal.h"
 
-/* Writing more than this twice costs more than the sync of the file. */
-#define FILE_BYTES_MAX (32u << 10)
 /* A sync that grows a file costs twice as much, so a short record writes zeros ahead.  More zeros
  * at once would show in the slowest acknowledgements. */
 #define SHORT_RECORD_BYTES (32u << 10)
 #define AHEAD_BYTES_MAX (64u << 10)
-/* A label adds a block to the sync of a record, so it is renewed only this often. */
+/* A label adds a block to the sync of a record, so it is renewed only this often, or when the file
+ * has grown by this fraction. */
 #define LABEL_NS 1000000000ull
+#define LABEL_GROWTH_DIVISOR 8
 
 struct wal_record {
     struct log_wal *wal;
@@ -35,54 +34,27 @@ static struct log_wal_mark *mark_of(const struct log_flush *flush, struct log *l
     return segment != NULL ? &segment->wal : &log->control_log.wal;
 }
 
-static void visit_steps(struct wal_record *record, const struct log_batch_of_units *batch,
+static void visit_steps(struct wal_record *record, const struct log_flush_job *job,
                         void (*visit)(struct wal_record *record, struct log *log, size_t step))
 {
     size_t step = 0;
-    for (size_t i = 0; i < batch->unit_count; i++) {
-        for (; step < batch->units[i].step_end; step++) {
-            visit(record, batch->units[i].log, step);
+    for (size_t i = 0; i < job->unit_count; i++) {
+        for (; step < job->units[i].step_end; step++) {
+            visit(record, job->units[i].log, step);
         }
     }
-}
-
-/* A checkpoint is no append: it overwrites an earlier one. */
-static bool is_append(const struct log_flush *flush, size_t step)
-{
-    return flush->steps[step].kind == IO_FLUSH_WRITE && flush->steps[step].position <= UINT32_MAX &&
-           (flush->step_segments[step] != NULL ||
-            flush->steps[step].position >= CONTROL_LOG_RECORDS_AT);
-}
-
-static void weigh_step(struct wal_record *record, struct log *log, size_t step)
-{
-    const struct log_flush *flush = record->flush;
-    struct log_wal_mark *mark = mark_of(flush, log, step);
-    if (mark->flush_number != flush->number) {
-        mark->flush_number = flush->number;
-        mark->flush_bytes = 0;
-    }
-    mark->flush_bytes += is_append(flush, step) && log->number != 0
-                             ? log_flush_step_bytes(flush, step)
-                             : FILE_BYTES_MAX + 1;
-}
-
-static bool is_chosen(const struct wal_record *record, struct log *log, size_t step)
-{
-    return mark_of(record->flush, log, step)->flush_bytes <= FILE_BYTES_MAX;
 }
 
 static void count_step(struct wal_record *record, struct log *log, size_t step)
 {
-    if (is_chosen(record, log, step)) {
-        uint64_t bytes = log_flush_step_bytes(record->flush, step);
-        uint32_t begin = (uint32_t)(record->flush->steps[step].position % WAL_BLOCK_BYTES);
-        record->length_bytes += WAL_EXTENT_BYTES + bytes;
-        record->extent_count++;
-        if (record->flush->step_segments[step] != NULL) {
-            record->segment_block_bytes +=
-                wal_whole_blocks(begin + (uint32_t)bytes) - wal_whole_blocks(begin);
-        }
+    (void)log;
+    uint64_t bytes = log_flush_step_bytes(record->flush, step);
+    uint32_t begin = (uint32_t)(record->flush->steps[step].position % WAL_BLOCK_BYTES);
+    record->length_bytes += WAL_EXTENT_BYTES + bytes;
+    record->extent_count++;
+    if (record->flush->step_segments[step] != NULL) {
+        record->segment_block_bytes +=
+            wal_whole_blocks(begin + (uint32_t)bytes) - wal_whole_blocks(begin);
     }
 }
 
@@ -105,9 +77,6 @@ static bool may_defer(const struct wal_record *record)
 
 static void cover_step(struct wal_record *record, struct log *log, size_t step)
 {
-    if (!is_chosen(record, log, step)) {
-        return;
-    }
     struct log_flush *flush = record->flush;
     const struct log_segment *segment = flush->step_segments[step];
     struct log_wal_mark *mark = mark_of(flush, log, step);
@@ -123,7 +92,6 @@ static void cover_step(struct wal_record *record, struct log *log, size_t step)
         log_flush_extend(flush, flush->slices[flush->step_slices[step] + i]);
     }
     hold_file(record->wal, mark, segment != NULL ? segment->file : log->control_log.file);
-    mark->covered_number = flush->number;
     log->wal_generation = record->wal->generation;
     if (segment != NULL && record->defers) {
         wal_defer(record->wal, log, flush, step);
@@ -187,7 +155,9 @@ static void add_label(const struct wal_record *record, uint8_t bytes[WAL_NOTE_BY
     uint64_t now_ns = io_now_ns(wal->stream->loop);
     uint32_t file_bytes = wal->file_bytes[wal->generation % 2];
     if (wal->generation_bytes > 0) {
-        if (file_bytes == wal->label_file_bytes && now_ns - wal->label_ns < LABEL_NS) {
+        bool has_grown =
+            file_bytes > wal->label_file_bytes + wal->label_file_bytes / LABEL_GROWTH_DIVISOR;
+        if (!has_grown && now_ns - wal->label_ns < LABEL_NS) {
             return;
         }
         wal_files_encode_note(&wal->files, wal->generation, wal->generation_bytes, file_bytes,
@@ -207,8 +177,8 @@ static void add_note(const struct wal_record *record, uint8_t bytes[WAL_NOTE_BYT
         wal->generation_bytes + wal_whole_blocks((uint32_t)record->length_bytes);
     wal_files_encode_note(&wal->files, wal->generation, generation_bytes,
                           wal->file_bytes[wal->generation % 2], bytes);
-    log_flush_end_with(record->flush, wal->files.note,
-                       (struct buf_slice){record->table, bytes, WAL_NOTE_BYTES});
+    log_flush_begin_wal_record(record->flush, wal->files.note, 0);
+    log_flush_extend(record->flush, (struct buf_slice){record->table, bytes, WAL_NOTE_BYTES});
 }
 
 static bool fits(const struct log_wal *wal, uint64_t length_bytes)
@@ -218,22 +188,39 @@ static bool fits(const struct log_wal *wal, uint64_t length_bytes)
            (end <= wal->file_bytes_max && !wal->stream->spares_disk);
 }
 
-void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch)
+bool log_wal_may_cover(const struct log_wal *wal, const struct log *log)
 {
-    if (wal == NULL || !wal->is_open || log_wal_is_outdated(wal)) {
-        return;
+    return wal != NULL && wal->is_open && !log_wal_is_outdated(wal) && log->number != 0 &&
+           log->control_log.end_position <= UINT32_MAX && log_submit_only_appends(log);
+}
+
+bool log_wal_make_room(const struct log_wal *wal, const struct log *log, uint64_t *record_bytes)
+{
+    uint64_t extents_max =
+        2 + (log->sequence - log->submitted_sequence) / LOG_FLUSH_STEP_SLICES_MAX;
+    uint64_t bytes = *record_bytes + extents_max * WAL_EXTENT_BYTES + log->backlog.appended_bytes +
+                     log->control_log.pending_length;
+    if (!fits(wal, WAL_HEAD_BYTES + bytes)) {
+        return false;
     }
-    struct wal_record record = {.wal = wal, .flush = &batch->flush, .length_bytes = WAL_HEAD_BYTES};
-    visit_steps(&record, batch, weigh_step);
-    visit_steps(&record, batch, count_step);
+    *record_bytes = bytes;
+    return true;
+}
+
+void log_wal_note_overflow(struct log_wal *wal)
+{
+    counter_add(&wal->stream->stats.wal_overflows, 1);
+    log_wal_hurry(wal, wal->generation, wal->stream->spares_disk ? LOG_WAL_SOON_NS : 0);
+}
+
+void log_wal_cover(struct log_wal *wal, struct log_flush_job *job)
+{
+    struct wal_record record = {.wal = wal, .flush = &job->flush, .length_bytes = WAL_HEAD_BYTES};
+    visit_steps(&record, job, count_step);
     if (record.extent_count == 0) {
         return;
     }
-    if (!fits(wal, record.length_bytes)) {
-        counter_add(&wal->stream->stats.wal_overflows, 1);
-        log_wal_hurry(wal, wal->generation, wal->stream->spares_disk ? LOG_WAL_SOON_NS : 0);
-        return;
-    }
+    ensure(fits(wal, record.length_bytes));
     size_t table_bytes = WAL_HEAD_BYTES + (size_t)record.extent_count * WAL_EXTENT_BYTES;
     record.defers =
         may_defer(&record) && wal_deferred_take_reserve(wal, record.segment_block_bytes);
@@ -241,24 +228,25 @@ void log_wal_cover(struct log_wal *wal, struct log_batch_of_units *batch)
     record.table->length_bytes = WAL_HEAD_BYTES;
     if (wal_files_have_notes(&wal->files)) {
         add_label(&record, record.table->data + table_bytes);
-        add_note(&record, record.table->data + table_bytes + WAL_NOTE_BYTES);
     }
     log_flush_begin_wal_record(record.flush, wal->files.generations[wal->generation % 2],
                                wal_generation_position(wal->files.version) + wal->generation_bytes);
     log_flush_extend(record.flush,
                      (struct buf_slice){record.table, record.table->data, table_bytes});
-    visit_steps(&record, batch, cover_step);
+    visit_steps(&record, job, cover_step);
     ensure(record.table->length_bytes == table_bytes);
     write_head(&record);
     add_zeros(&record);
     log_flush_barrier(record.flush, NULL, wal->files.generations[wal->generation % 2]);
+    if (wal_files_have_notes(&wal->files)) {
+        add_note(&record, record.table->data + table_bytes + WAL_NOTE_BYTES);
+    }
     buf_release(record.table);
     log_wal_record_added(wal, wal_whole_blocks((uint32_t)record.length_bytes));
 }
 
-bool log_wal_admits(struct log_wal *wal, const struct log_batch_of_units *batch)
+bool log_wal_admits(struct log_wal *wal, const struct log_flush *flush)
 {
-    const struct log_flush *flush = &batch->flush;
     for (size_t i = 0; i < flush->step_count; i++) {
         const struct log_segment *segment = flush->step_segments[i];
         if (flush->steps[i].kind == IO_FLUSH_TRUNCATE && log_wal_holds(wal, &segment->wal)) {
@@ -266,5 +254,5 @@ bool log_wal_admits(struct log_wal *wal, const struct log_batch_of_units *batch)
             return false;
         }
     }
-    return wal == NULL || !wal->deferred.is_writing;
+    return true;
 }

@@ -168,6 +168,10 @@ void hosts_make(struct cluster_sim *sim)
         config->election_ms = sim->swarm.election_ms;
         config->retention_check_ms = sim->swarm.retention_check_ms;
         config->scrub_interval_ms = sim->swarm.scrub_ms;
+        if (sim->swarm.has[SWARM_RECYCLE]) {
+            config->wal_threshold_bytes = 50ull * i * i;
+            config->segment_recycle_ms = 30000 / i;
+        }
         config->auto_create_topics = false;
         config->founding_level = sim->swarm.has[SWARM_LEVEL_1] ? 1 : 0;
         if (swarm_has_pipeline(&sim->swarm)) {

@@ -460,6 +460,22 @@ static void settle_tier(struct swarm *swarm)
     swarm->topics[0].segment_bytes = between(&prng, 4096, 16384);
 }
 
+static void settle_recycling(struct swarm *swarm)
+{
+    if (!swarm->has[SWARM_RECYCLE]) {
+        return;
+    }
+    struct prng prng;
+    prng_init(&prng, swarm->seed ^ 0x72656379636c65ull);
+    swarm->retention_check_ms = between(&prng, 100, 500);
+    for (uint32_t i = 0; i < swarm->topic_count; i++) {
+        if (swarm_key_count(swarm, i) == 0) {
+            swarm->topics[i].segment_bytes = between(&prng, 4096, 16384);
+            swarm->topics[i].retention_bytes = (int64_t)swarm->topics[i].segment_bytes * 2;
+        }
+    }
+}
+
 /* A cold copy names tiered objects, which the retention of the abandoned history would delete. */
 static void settle_backup(struct swarm *swarm)
 {
@@ -505,21 +521,26 @@ static void settle_level(struct swarm *swarm)
 static void settle_sweep(struct swarm *swarm)
 {
     uint64_t seed = swarm->seed;
+    bool recycles = swarm->has[SWARM_RECYCLE];
     *swarm = (struct swarm){
         .seed = seed,
         .world = sim_world_options_calm(1 + seed / SWARM_SWEEP_SEEDS),
         .has[SWARM_SWEEP] = true,
+        .has[SWARM_RECYCLE] = recycles,
         .brokers = 1,
         .controllers = 1,
         .shards = 2,
         .heartbeat_ms = 200,
         .election_ms = 800,
-        .retention_check_ms = 1000,
+        .retention_check_ms = recycles ? 100 : 1000,
         .scrub_ms = 3600000,
         .topic_count = 1,
-        .topics[0] = {.partitions = 3, .replicas = 1, .segment_bytes = 8192, .retention_bytes = -1},
+        .topics[0] = {.partitions = recycles ? 1 : 3,
+                      .replicas = 1,
+                      .segment_bytes = 8192,
+                      .retention_bytes = recycles ? 8192 : -1},
         .producers = 2,
-        .produce_mean_ms = 200,
+        .produce_mean_ms = recycles ? 150 : 200,
         .records_max = 3,
         .record_bytes_max = 1500,
         .window = 2,
@@ -555,6 +576,7 @@ void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
     settle_pipeline(swarm);
     settle_producers(swarm);
     settle_delay(swarm);
+    settle_recycling(swarm);
     settle_backup(swarm);
     settle_tier(swarm);
     settle_crossing(swarm);

@@ -86,6 +86,8 @@
     X(SWARM_COLD_COPY, "coldcopy", 0) /* backup: all brokers return to a cold copy */              \
     X(SWARM_EXCHANGE, "exchange", 0)  /* backup: the brokers get another archive for a while */    \
     X(SWARM_ARCHIVE_LOSS, "archiveloss", 0) /* backup: the archive loses all objects */            \
+    X(SWARM_RECYCLE, "recycle",                                                                    \
+      0)                       /* most writes count as large, and overwrite deleted segments */    \
     X(SWARM_SWEEP, "sweep", 0) /* one broker, and a power cut at the seed's operation */
 /* First of the kinds that were added later.  Half of all seeds have none of the first group, half
  * none of the second, and half none of the newest; those seeds keep their old worlds.  haste is

@@ -217,6 +217,12 @@ int io_path_free_space(const char *path, struct io_free_space *room)
     return 0;
 }
 
+int io_path_reclaim(const char *path)
+{
+    (void)path;
+    return -EOPNOTSUPP;
+}
+
 int io_path_hold(const char *path, uint64_t bytes)
 {
     (void)path;

@@ -563,6 +563,20 @@ int io_path_hold(const char *path, uint64_t bytes)
     return -EOPNOTSUPP;
 }
 
+int io_path_reclaim(const char *path)
+{
+    struct sim_inode *inode = NULL;
+    operation(false);
+    int result = disk_find(running_host()->disk, path, &inode);
+    list_for_each(&the_world->process->files, node)
+    {
+        if (result == 0 && container_of(node, struct io_file, node)->inode == inode) {
+            result = -EBUSY;
+        }
+    }
+    return result;
+}
+
 /* ---- io/volume.h ---- */
 
 /* Half of the starts cannot sync the disk as a whole, which would also hide forgotten syncs. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * jobs.c -- the threads beside a loop: the flusher, which works step by step, and workers.  Each
+ * jobs.c -- the threads beside a loop: flushers, which work step by step, and workers.  Each
  * worker is a fiber whose blocking calls take time while the loop continues.
  */
 #include "base/assert.h"
@@ -21,13 +21,18 @@ static void worker_init(struct sim_worker *worker, struct io_loop *loop)
 
 void jobs_init(struct io_loop *loop)
 {
-    list_init(&loop->flusher.queue);
-    list_init(&loop->flusher.done);
+    list_init(&loop->parallel_flushes);
+    list_init(&loop->done_flushes);
     worker_init(&loop->worker, loop);
     worker_init(&loop->long_worker, loop);
     worker_init(&loop->sync_worker, loop);
-    loop->flusher.step_end = (struct sim_event){
-        .kind = SIM_EVENT_FLUSH, .process = loop->process, .run = flusher_step_ended};
+    for (struct sim_flusher *flusher = loop->flushers; flusher < loop->flushers + SIM_FLUSHERS;
+         flusher++) {
+        flusher->loop = loop;
+        list_init(&flusher->queue);
+        flusher->step_end = (struct sim_event){
+            .kind = SIM_EVENT_FLUSH, .process = loop->process, .run = flusher_step_ended};
+    }
 }
 
 /* ---- Flushes ---- */
@@ -38,34 +43,28 @@ static struct io_flush *flusher_first(const struct sim_flusher *flusher)
     return node != NULL ? container_of(node, struct io_flush, node) : NULL;
 }
 
-/* Returns the duration of the current step.  Neighbouring syncs run side by side, so only the first
- * costs its full time. */
-static uint64_t flusher_step_ns(const struct io_loop *loop, const struct io_flush *flush,
-                                uint32_t step)
+/* Returns the step under way, or NULL when the first flush has none left. */
+static const struct io_flush_step *flusher_step(const struct sim_flusher *flusher)
 {
-    uint64_t duration_ns = file_operation_ns(loop->host, io_flush_step_syncs(&flush->steps[step]));
-    if (step > 0 && flush->steps[step].kind == IO_FLUSH_SYNC &&
-        flush->steps[step - 1].kind == IO_FLUSH_SYNC) {
-        duration_ns /= 8;
-    }
-    return duration_ns;
+    const struct io_flush *flush = flusher_first(flusher);
+    return flusher->loop->flush_poison == 0 && flusher->step < flush->step_count
+               ? &flush->steps[flusher->step]
+               : NULL;
 }
 
-static void flusher_begin_step(struct io_loop *loop)
+static void flusher_begin_step(struct sim_flusher *flusher)
 {
-    struct sim_flusher *flusher = &loop->flusher;
-    const struct io_flush *flush = flusher_first(flusher);
-    uint64_t duration_ns = flusher->poison == 0 && flusher->step < flush->step_count
-                               ? flusher_step_ns(loop, flush, flusher->step)
-                               : 1;
+    const struct io_flush_step *step = flusher_step(flusher);
+    uint64_t duration_ns =
+        step != NULL ? file_operation_ns(flusher->loop->host, io_flush_step_syncs(step)) : 1;
     sim_event_schedule(&the_world->events, &flusher->step_end, the_world->now_ns + duration_ns);
 }
 
-static void flusher_begin(struct io_loop *loop)
+static void flusher_begin(struct sim_flusher *flusher)
 {
-    loop->flusher.step = 0;
-    loop->flusher.began_ns = host_clock_ns(loop->host);
-    flusher_begin_step(loop);
+    flusher->step = 0;
+    flusher->began_ns = host_clock_ns(flusher->loop->host);
+    flusher_begin_step(flusher);
 }
 
 static int flusher_execute(const struct io_flush_step *step)
@@ -83,38 +82,41 @@ static int flusher_execute(const struct io_flush_step *step)
     unreachable_code();
 }
 
-static void flusher_finish(struct io_loop *loop)
+static void flusher_finish(struct sim_flusher *flusher)
 {
-    struct sim_flusher *flusher = &loop->flusher;
+    struct io_loop *loop = flusher->loop;
     struct io_flush *flush = flusher_first(flusher);
-    flush->result = flusher->poison;
+    flush->result = loop->flush_poison;
     flush->begin_ns = flusher->began_ns;
     flush->duration_ns = host_clock_ns(loop->host) - flusher->began_ns;
     list_remove(&flush->node);
-    list_append(&flusher->done, &flush->node);
+    list_append(&loop->done_flushes, &flush->node);
+    loop->flush_count--;
     loop_wake(loop);
+    if (flush->is_parallel && !list_is_empty(&loop->parallel_flushes)) {
+        list_append(&flusher->queue, list_take_first(&loop->parallel_flushes));
+    }
     if (!list_is_empty(&flusher->queue)) {
-        flusher_begin(loop);
+        flusher_begin(flusher);
     } else if (loop->worker.awaited_by != NULL) {
         fiber_unpark(loop->worker.awaited_by);
     }
 }
 
-static void flusher_take_step(struct io_loop *loop)
+static void flusher_take_step(struct sim_flusher *flusher)
 {
-    struct sim_flusher *flusher = &loop->flusher;
-    const struct io_flush *flush = flusher_first(flusher);
-    if (flusher->poison == 0 && flusher->step < flush->step_count) {
+    const struct io_flush_step *step = flusher_step(flusher);
+    if (step != NULL) {
         file_count_operation();
-        flusher->poison = flusher_execute(&flush->steps[flusher->step]);
+        flusher->loop->flush_poison = flusher_execute(step);
         flusher->step++;
-        ensure(flusher->poison <= 0);
-        io_progress_note(flush->progress);
+        ensure(flusher->loop->flush_poison <= 0);
+        io_progress_note(flusher_first(flusher)->progress);
     }
-    if (flusher->poison == 0 && flusher->step < flush->step_count) {
-        flusher_begin_step(loop);
+    if (flusher_step(flusher) != NULL) {
+        flusher_begin_step(flusher);
     } else {
-        flusher_finish(loop);
+        flusher_finish(flusher);
     }
 }
 
@@ -122,14 +124,14 @@ static void flusher_take_step(struct io_loop *loop)
 static void flusher_step_ended(struct sim_event *event)
 {
     struct sim_flusher *flusher = container_of(event, struct sim_flusher, step_end);
-    struct io_loop *loop = container_of(flusher, struct io_loop, flusher);
+    struct io_loop *loop = flusher->loop;
     struct sim_world *world = the_world;
     struct sim_process *process = loop->process;
     world->host = loop->host;
     world->process = process;
     trace_set_shard(-1);
     if (_setjmp(world->turn_exit) == 0) {
-        flusher_take_step(loop);
+        flusher_take_step(flusher);
     }
     world->host = NULL;
     world->process = NULL;
@@ -142,10 +144,17 @@ void io_flush_submit(struct io_loop *loop, struct io_flush *flush)
 {
     require(flush->done != NULL);
     require(flush->steps != NULL || flush->step_count == 0);
-    bool is_first = list_is_empty(&loop->flusher.queue);
-    list_append(&loop->flusher.queue, &flush->node);
-    if (is_first) {
-        flusher_begin(loop);
+    struct sim_flusher *flusher = &loop->flushers[flush->is_parallel];
+    while (flush->is_parallel && !list_is_empty(&flusher->queue) &&
+           flusher + 1 < loop->flushers + SIM_FLUSHERS) {
+        flusher++;
+    }
+    bool is_idle = list_is_empty(&flusher->queue);
+    list_append(flush->is_parallel && !is_idle ? &loop->parallel_flushes : &flusher->queue,
+                &flush->node);
+    loop->flush_count++;
+    if (is_idle) {
+        flusher_begin(flusher);
     }
 }
 
@@ -220,7 +229,7 @@ void jobs_deliver(struct io_loop *loop)
     struct list done;
     struct list_node *node = NULL;
     list_init(&done);
-    while ((node = list_take_first(&loop->flusher.done)) != NULL) {
+    while ((node = list_take_first(&loop->done_flushes)) != NULL) {
         list_append(&done, node);
     }
     while ((node = list_take_first(&done)) != NULL) {
@@ -242,7 +251,7 @@ void jobs_finish(struct io_loop *loop)
 {
     loop->worker.awaited_by = the_world->fiber;
     while (loop->worker.is_busy || loop->long_worker.is_busy || loop->sync_worker.is_busy ||
-           !list_is_empty(&loop->flusher.queue)) {
+           loop->flush_count > 0) {
         fiber_park();
     }
     loop->worker.awaited_by = NULL;
@@ -250,19 +259,21 @@ void jobs_finish(struct io_loop *loop)
 
 void jobs_abandon(struct io_loop *loop)
 {
-    struct sim_flusher *flusher = &loop->flusher;
-    const struct io_flush *flush = flusher_first(flusher);
-    if (sim_event_is_scheduled(&flusher->step_end) && flusher->poison == 0 &&
-        flusher->step < flush->step_count) {
-        file_abandon_step(&flush->steps[flusher->step]);
+    for (struct sim_flusher *flusher = loop->flushers; flusher < loop->flushers + SIM_FLUSHERS;
+         flusher++) {
+        if (sim_event_is_scheduled(&flusher->step_end) && flusher_step(flusher) != NULL) {
+            file_abandon_step(flusher_step(flusher));
+        }
+        sim_event_cancel(&the_world->events, &flusher->step_end);
     }
-    sim_event_cancel(&the_world->events, &flusher->step_end);
 }
 
 void jobs_resume(struct io_loop *loop)
 {
-    struct sim_event *event = &loop->flusher.step_end;
-    if (sim_event_is_scheduled(event) && event->at_ns >= SIM_NEVER_NS) {
-        sim_event_schedule(&the_world->events, event, the_world->now_ns);
+    for (size_t i = 0; i < SIM_FLUSHERS; i++) {
+        struct sim_event *event = &loop->flushers[i].step_end;
+        if (sim_event_is_scheduled(event) && event->at_ns >= SIM_NEVER_NS) {
+            sim_event_schedule(&the_world->events, event, the_world->now_ns);
+        }
     }
 }

@@ -15,14 +15,15 @@
 struct io_flush;
 struct shard;
 
+#define SIM_FLUSHERS 13 /* fewer than a stream has flushes, as when the system refuses threads */
+
 /* Flushes in their order; their steps end one by one. */
 struct sim_flusher {
+    struct io_loop *loop;
     struct list queue; /* struct io_flush.node */
     struct sim_event step_end;
     uint32_t step; /* of the first flush: the one under way */
     uint64_t began_ns;
-    int poison; /* negative errno of the first failure */
-    struct list done;
 };
 
 /* Work items in their order, on a fiber. */
@@ -54,7 +55,12 @@ struct io_loop {
     struct io_timers timers;
     struct list hooks;
     struct list_node *next_hook;
-    struct sim_flusher flusher;
+    struct sim_flusher
+        flushers[SIM_FLUSHERS];   /* the first takes the flushes that are not parallel */
+    struct list parallel_flushes; /* these wait for a flusher */
+    struct list done_flushes;
+    uint32_t flush_count; /* submitted and not done */
+    int flush_poison;     /* negative errno of the first failure */
     struct sim_worker worker;
     struct sim_worker long_worker;
     struct sim_worker sync_worker;

@@ -3,6 +3,7 @@ io_test_helpers = {
   'file_pool': files('directory.c'),
   'file_systems': files('directory.c'),
   'flusher': files('directory.c'),
+  'reclaim': files('directory.c'),
   'names': files('directory.c', 'echo.c'),
   'processors': files('directory.c'),
   'sandbox': files('directory.c'),
@@ -10,7 +11,7 @@ io_test_helpers = {
   'stream': files('directory.c', 'echo.c'),
   'tls': files('certificates.c', 'directory.c', 'echo.c'),
 }
-foreach name : ['file', 'file_pool', 'file_systems', 'flusher', 'loop', 'names', 'processors', 'sandbox', 'shard',
+foreach name : ['file', 'file_pool', 'file_systems', 'flusher', 'loop', 'names', 'processors', 'reclaim', 'sandbox', 'shard',
     'store', 'stream', 'threads', 'tls', 'turn_meter']
   test('io_' + name,
     executable('test_io_' + name, 'test_' + name + '.c', io_test_helpers.get(name, []),

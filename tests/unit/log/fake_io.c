@@ -51,6 +51,7 @@ static struct {
     uint64_t free_bytes;
     int hold_error;
     uint32_t step;
+    const struct io_file *hung_file;
     int error;
     uint32_t countdown; /* to the operation that fails; 0: none does */
     int countdown_error;
@@ -483,6 +484,20 @@ int io_path_hold(const char *path, uint64_t bytes)
     return result;
 }
 
+int io_path_reclaim(const char *path)
+{
+    const struct name *name = find_name(path, false);
+    if (name == NULL || name->seen == NULL) {
+        return -ENOENT;
+    }
+    uint32_t names = 0;
+    for (size_t i = 0; i < disk.name_count; i++) {
+        names += disk.names[i].seen == name->seen;
+        names += disk.names[i].durable == name->seen;
+    }
+    return name->seen->references > names ? -EBUSY : outcome(false);
+}
+
 bool io_path_exists(const char *path)
 {
     const struct name *name = find_name(path, false);
@@ -501,6 +516,11 @@ void io_work_submit(struct io_loop *loop, struct io_work *work)
 {
     (void)loop;
     list_append(&disk.works, &work->node);
+}
+
+void io_long_work_submit(struct io_loop *loop, struct io_work *work)
+{
+    io_sync_work_submit(loop, work);
 }
 
 void io_sync_work_submit(struct io_loop *loop, struct io_work *work)
@@ -565,12 +585,24 @@ static bool run_work(struct list *works)
     return false;
 }
 
+void fake_hang(const char *path)
+{
+    require(disk.step == 0);
+    disk.hung_file = path != NULL ? find_name(path, false)->seen : NULL;
+}
+
 bool fake_step_short(void)
 {
-    struct list_node *node = list_first(&disk.flushes);
-    if (node != NULL) {
-        step_flush(container_of(node, struct io_flush, node));
-        return true;
+    list_for_each(&disk.flushes, node)
+    {
+        struct io_flush *flush = container_of(node, struct io_flush, node);
+        if (flush->step_count == 0 || flush->steps[0].file != disk.hung_file) {
+            step_flush(flush);
+            return true;
+        }
+        if (!flush->is_parallel) {
+            break;
+        }
     }
     return run_work(&disk.works);
 }

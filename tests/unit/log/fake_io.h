@@ -24,6 +24,8 @@ bool fake_step_short(void);
 /* Runs one of these long works, also in the middle of a flush. */
 bool fake_step_long(void);
 void fake_run(void); /* until nothing waits */
+/* Holds up the flushes that begin with this file; NULL lets them go on. */
+void fake_hang(const char *path);
 /* Makes every write, sync and open fail with this negative errno from now on; 0 ends that. */
 void fake_fail(int error);
 /* Makes the nth file operation from now on (1: the next) fail with this negative errno; reads

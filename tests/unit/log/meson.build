@@ -3,13 +3,13 @@ log_fixture_dependencies = [log_dependency, wire_dependency, base_dependency]
 log_fixture_dependency = declare_dependency(dependencies: log_fixture_dependencies,
   link_whole: static_library('log_fixture', 'fake_io.c', 'log_fixture.c', dependencies: log_fixture_dependencies))
 
-foreach name : ['cache', 'checked', 'control_log', 'damage', 'faults', 'fetch_records', 'model', 'opening',
-  'recovery', 'retention', 'scrub', 'settle', 'transactions']
+foreach name : ['cache', 'checked', 'control_log', 'damage', 'disk_costs', 'faults', 'fetch_records', 'model', 'opening',
+  'recovery', 'recycling', 'retention', 'scrub', 'settle', 'transactions']
   test('log_' + name,
     executable('test_log_' + name, 'test_' + name + '.c', dependencies: [log_fixture_dependency, cmocka_dependency]),
     suite: ['unit', 'one_thread'], timeout: 120)
 endforeach
-foreach name : ['wal', 'wal_accidents']
+foreach name : ['stream', 'wal', 'wal_accidents']
   test('log_' + name,
     executable('test_log_' + name, 'test_' + name + '.c', 'wal_shard.c',
       dependencies: [log_fixture_dependency, cmocka_dependency]),

@@ -8,6 +8,7 @@
 
 #include "base/crc32c.h"
 #include "base/memory.h"
+#include "log/disk_costs.h"
 #include "log/wal/wal_deferred.h"
 #include "wire/batch.h"
 
@@ -53,9 +54,13 @@ struct model {
     uint64_t seed;
     bool has_wal;
     bool keeps_notes;
+    struct log_disk_costs costs;
+    struct log *neighbours[WAL_DEFERRED_APPENDS_MIN]; /* NULL: not open */
 };
 
 static struct model model;
+static bool recycles;
+static uint64_t recycled_count;
 
 static const struct log_options options = {
     .segment_bytes = 6000, .segment_ms = 60000, .index_interval_bytes = 500};
@@ -174,6 +179,11 @@ static void open_log(void)
     char error[256];
     struct log_found found;
     model.stream = log_stream_new(fake_loop());
+    if (recycles) {
+        model.costs.fixed_threshold_bytes = 1 + (uint32_t)prng_below(&model.prng, 400);
+        log_stream_set_costs(model.stream, &model.costs);
+        log_stream_recycle(model.stream, 2000 + prng_below(&model.prng, 20000));
+    }
     if (model.has_wal) {
         begin_wal();
     }
@@ -199,6 +209,12 @@ static void close_log(bool was_cut)
     assert_true(log_leave_wal(model.log));
     log_detach(model.log);
     log_close(model.log);
+    for (size_t i = 0; i < WAL_DEFERRED_APPENDS_MIN && model.neighbours[i] != NULL; i++) {
+        log_detach(model.neighbours[i]);
+        log_abandon(model.neighbours[i]);
+        model.neighbours[i] = NULL;
+    }
+    recycled_count += counter_read(&log_stream_stats(model.stream)->recycled_segments);
     log_stream_free(model.stream);
     model.log = NULL;
 }
@@ -504,9 +520,10 @@ static void retain_some(void)
         log_set_snapshot(model.log, model.commit);
         log_shorten_opening(model.log);
     }
-    struct log_retention retention = {.retention_ms = -1,
-                                      .retention_bytes = (int64_t)prng_below(&model.prng, 40000)};
-    if (prng_below(&model.prng, 3) == 0) {
+    struct log_retention retention = {
+        .retention_ms = -1,
+        .retention_bytes = (int64_t)prng_below(&model.prng, recycles ? 3000 : 40000)};
+    if (prng_below(&model.prng, recycles ? 30 : 3) == 0) {
         uint64_t end = log_offset_after(model.log, model.commit);
         uint64_t start = log_start_offset(model.log);
         if (end > start) {
@@ -536,11 +553,34 @@ static void check_positions(void)
     }
 }
 
+static void neighbour_written(void *owner, uint64_t write_id, int result)
+{
+    (void)owner;
+    (void)write_id;
+    (void)result;
+}
+
+static void vote_beside(size_t place)
+{
+    struct log **log = &model.neighbours[place];
+    if (*log == NULL) {
+        char directory[64];
+        char error[256];
+        struct log_found found;
+        snprintf(directory, sizeof directory, DIRECTORY "%zu", place);
+        assert_int_equal(
+            log_open(log, model.stream, directory, &options, &found, error, sizeof error), 0);
+    }
+    log_stream_submit(model.stream,
+                      &(struct log_write){.log = *log, .hard_state_changed = true, .term = 1}, 1,
+                      neighbour_written);
+}
+
 /* Makes the next flush so busy that its batches are deferred. */
 static void crowd_flush(void)
 {
-    for (int i = 0; i < WAL_DEFERRED_APPENDS_MIN; i++) {
-        submit(true);
+    for (size_t i = 0; i < WAL_DEFERRED_APPENDS_MIN; i++) {
+        vote_beside(i);
     }
     append_some();
     submit(false);
@@ -605,8 +645,13 @@ static void run_history(uint64_t seed, int rounds, bool with_cuts, bool has_wal)
     fake_reset();
     open_log();
     for (int round = 0; round < rounds; round++) {
-        for (uint64_t steps = 20 + prng_below(&model.prng, 150); steps > 0; steps--) {
+        for (uint64_t steps = 20 + prng_below(&model.prng, recycles ? 1200 : 150); steps > 0;
+             steps--) {
             step();
+            if (recycles && prng_below(&model.prng, 20) == 0) {
+                fake_run();
+                retain_some();
+            }
             if (has_wal && prng_below(&model.prng, 8) == 0) {
                 fake_step_long();
             }
@@ -657,11 +702,22 @@ static void test_power_cuts(void **state)
     }
 }
 
+static void test_power_cuts_with_recycled_segments(void **state)
+{
+    (void)state;
+    recycles = true;
+    for (uint64_t seed = 2000; seed < 2300; seed++) {
+        run_history(seed, 8, true, seed % 3 > 0);
+    }
+    assert_in_range(recycled_count, 1000, UINT32_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_clean_histories),
         cmocka_unit_test(test_power_cuts),
+        cmocka_unit_test(test_power_cuts_with_recycled_segments),
     };
     fixture_silence_errors();
     return cmocka_run_group_tests(tests, NULL, NULL);

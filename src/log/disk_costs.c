@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * disk_costs.c -- estimates a disk's bandwidth and its time for a sync from windows in which it is
+ * saturated.
+ *
+ * The time of a single flush tells little: a capped volume is fast until the cap is reached, and
+ * then all requests wait alike.  A saturated window shows one of the two limits.  The settings
+ * drift towards the other one meanwhile, so no wrong estimate lasts.
+ */
+#include "log/disk_costs.h"
+
+#define NS_PER_MS 1000000ull
+#define WINDOW_NS (500 * NS_PER_MS)
+#define SLOW_FLUSH_NS (8 * NS_PER_MS)
+#define BYTES_PER_MS_FIRST (1u << 20)
+/* Steps of one window.  A trial of the bandwidth writes all bytes twice, so it is rare. */
+#define BANDWIDTH_STEP_DIVISOR 512
+#define THRESHOLD_STEP_DIVISOR 8
+#define THRESHOLD_TRIAL_DIVISOR 32 /* where the estimates promise a loss */
+
+struct window {
+    uint64_t sums[LOG_DISK_SUMS];
+    uint64_t length_ns;
+    uint64_t bytes; /* with second copies */
+    uint64_t syncs;
+};
+
+struct estimate {
+    uint64_t bytes_per_ms;
+    uint64_t sync_ns;
+    uint64_t threshold_bytes;
+    uint64_t period_ns;
+};
+
+enum limit { LIMIT_NONE, LIMIT_BANDWIDTH, LIMIT_SYNCS };
+
+static uint64_t smaller(uint64_t left, uint64_t right)
+{
+    return left < right ? left : right;
+}
+
+static uint64_t larger(uint64_t left, uint64_t right)
+{
+    return left > right ? left : right;
+}
+
+/* A steady load keeps even a fast disk busy, but its flushes stay short. */
+static bool is_congested(const struct window *window)
+{
+    return window->sums[LOG_DISK_SLOW_FLUSH_NS] > window->sums[LOG_DISK_FLUSH_NS] / 3;
+}
+
+/* A period leaves the disk idle on purpose. */
+static bool is_saturated(const struct estimate *estimate, const struct window *window)
+{
+    bool is_paced = estimate->period_ns > 0 && is_congested(window);
+    return window->sums[LOG_DISK_IDLE_NS] <= window->length_ns / (is_paced ? 2 : 10) &&
+           window->bytes / window->syncs >= LOG_WAL_THRESHOLD_MIN;
+}
+
+static enum limit measure(struct estimate *estimate, const struct window *window)
+{
+    if (!is_saturated(estimate, window)) {
+        return LIMIT_NONE;
+    }
+    uint64_t rate = larger(window->bytes / (window->length_ns / NS_PER_MS), 1);
+    if (window->sums[LOG_DISK_WAL_BYTES] > window->sums[LOG_DISK_OWN_BYTES] ||
+        window->bytes / window->syncs >= LOG_WAL_THRESHOLD_MAX || rate > estimate->bytes_per_ms) {
+        estimate->bytes_per_ms = rate;
+    } else if (estimate->bytes_per_ms < BYTES_PER_MS_FIRST) {
+        estimate->bytes_per_ms += estimate->bytes_per_ms / BANDWIDTH_STEP_DIVISOR + 1;
+    }
+    if (rate >= estimate->bytes_per_ms / 4 * 3) {
+        return LIMIT_BANDWIDTH;
+    }
+    estimate->sync_ns = window->length_ns / window->syncs;
+    return LIMIT_SYNCS;
+}
+
+static uint64_t step_towards(uint64_t bytes, uint64_t goal, uint64_t step)
+{
+    return bytes > goal ? larger(bytes - step, goal) : smaller(bytes + step, goal);
+}
+
+static uint64_t next_threshold(const struct estimate *estimate, const struct window *window,
+                               enum limit limit)
+{
+    /* The disk writes so many bytes twice in the time of one sync. */
+    uint64_t break_even = estimate->bytes_per_ms * estimate->sync_ns / NS_PER_MS / 2;
+    if (limit == LIMIT_SYNCS) {
+        return larger(smaller(break_even, LOG_WAL_THRESHOLD_MAX), estimate->threshold_bytes);
+    }
+    uint64_t bytes =
+        smaller(estimate->threshold_bytes, larger(break_even, LOG_WAL_THRESHOLD_DEFAULT));
+    if (limit == LIMIT_NONE || !is_congested(window)) {
+        return step_towards(bytes, LOG_WAL_THRESHOLD_DEFAULT, bytes / THRESHOLD_STEP_DIVISOR);
+    }
+    bool is_trial = bytes < break_even / 3 * 2;
+    return step_towards(bytes, LOG_WAL_THRESHOLD_MIN,
+                        bytes / (is_trial ? THRESHOLD_TRIAL_DIVISOR : THRESHOLD_STEP_DIVISOR));
+}
+
+/* A capped volume takes many small flushes quickly, and then makes all wait.  The period moves that
+ * wait in front of the flushes, where it makes them larger.  A disk that is always slow needs none.
+ */
+static uint64_t next_period(const struct estimate *estimate, const struct window *window,
+                            enum limit limit)
+{
+    uint64_t count = window->sums[LOG_DISK_OWN_FLUSHES];
+    uint64_t usual_ns = window->sums[LOG_DISK_OWN_NS] / larger(count, 1);
+    bool is_needed = limit != LIMIT_NONE && is_congested(window) &&
+                     window->sums[LOG_DISK_SLOW_FLUSHES] < window->syncs / 2 &&
+                     window->sums[LOG_DISK_OWN_BYTES] < count * LOG_WAL_THRESHOLD_MAX;
+    uint64_t period_ns =
+        smaller(usual_ns - usual_ns / 16,
+                is_needed ? 2 * estimate->period_ns + SLOW_FLUSH_NS : estimate->period_ns / 8 * 7);
+    return period_ns < NS_PER_MS ? 0 : smaller(period_ns, LOG_FLUSH_PERIOD_NS_MAX);
+}
+
+/* A write-back can span two windows, so the second one gets what exceeds the first one's records.
+ */
+static struct window take_window(struct log_disk_costs *costs, uint64_t length_ns)
+{
+    struct window window = {.length_ns = length_ns};
+    uint64_t *sums = window.sums;
+    for (int sum = 0; sum < LOG_DISK_SUMS; sum++) {
+        sums[sum] = atomic_exchange(&costs->sums[sum], 0);
+    }
+    uint64_t copied_bytes = smaller(sums[LOG_DISK_WRITTEN_BACK_BYTES], sums[LOG_DISK_WAL_BYTES]);
+    log_disk_costs_note_write_back(
+        costs, smaller(sums[LOG_DISK_WRITTEN_BACK_BYTES] - copied_bytes, 3 * copied_bytes));
+    window.bytes = sums[LOG_DISK_OWN_BYTES] + sums[LOG_DISK_WAL_BYTES] + copied_bytes;
+    window.syncs = larger(sums[LOG_DISK_OWN_FLUSHES] + sums[LOG_DISK_WAL_FLUSHES], 1);
+    return window;
+}
+
+static void end_window(struct log_disk_costs *costs, uint64_t length_ns)
+{
+    uint64_t bytes_per_ms = atomic_load(&costs->bytes_per_ms);
+    struct estimate estimate = {.bytes_per_ms =
+                                    bytes_per_ms != 0 ? bytes_per_ms : BYTES_PER_MS_FIRST,
+                                .sync_ns = atomic_load(&costs->sync_ns),
+                                .threshold_bytes = log_wal_threshold(costs),
+                                .period_ns = log_flush_period_ns(costs)};
+    const struct window window = take_window(costs, length_ns);
+    enum limit limit = measure(&estimate, &window);
+    atomic_store(&costs->bytes_per_ms, estimate.bytes_per_ms);
+    atomic_store(&costs->sync_ns, estimate.sync_ns);
+    atomic_store(&costs->threshold_bytes, (uint32_t)next_threshold(&estimate, &window, limit));
+    atomic_store(&costs->period_ns, (uint32_t)next_period(&estimate, &window, limit));
+}
+
+static void add(struct log_disk_costs *costs, enum log_disk_sum sum, uint64_t amount)
+{
+    if (amount > 0) {
+        atomic_fetch_add_explicit(&costs->sums[sum], amount, memory_order_relaxed);
+    }
+}
+
+void log_disk_costs_begin_flush(struct log_disk_costs *costs, uint64_t now_ns)
+{
+    if (atomic_fetch_add(&costs->running, 1) == 0) {
+        add(costs, LOG_DISK_IDLE_NS, now_ns - smaller(atomic_load(&costs->idle_since_ns), now_ns));
+    }
+}
+
+void log_disk_costs_end_flush(struct log_disk_costs *costs, struct log_disk_work work,
+                              uint64_t now_ns)
+{
+    atomic_store(&costs->idle_since_ns, now_ns);
+    atomic_fetch_sub(&costs->running, 1);
+    add(costs, LOG_DISK_FLUSH_NS, work.duration_ns);
+    add(costs, LOG_DISK_SLOW_FLUSHES, work.duration_ns >= SLOW_FLUSH_NS);
+    add(costs, LOG_DISK_SLOW_FLUSH_NS, work.duration_ns >= SLOW_FLUSH_NS ? work.duration_ns : 0);
+    add(costs, work.is_wal ? LOG_DISK_WAL_FLUSHES : LOG_DISK_OWN_FLUSHES, work.bytes > 0);
+    add(costs, work.is_wal ? LOG_DISK_WAL_BYTES : LOG_DISK_OWN_BYTES, work.bytes);
+    add(costs, LOG_DISK_OWN_NS, work.is_wal ? 0 : work.queued_ns + work.duration_ns);
+    uint64_t begin_ns = atomic_load(&costs->window_ns);
+    if (now_ns >= begin_ns + WINDOW_NS &&
+        atomic_compare_exchange_strong(&costs->window_ns, &begin_ns, now_ns)) {
+        end_window(costs, now_ns - begin_ns);
+    }
+}
+
+void log_disk_costs_note_write_back(struct log_disk_costs *costs, uint64_t bytes)
+{
+    add(costs, LOG_DISK_WRITTEN_BACK_BYTES, bytes);
+}

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * disk_costs.h -- measures whether bandwidth or syncs limit a broker's disk, and derives two
+ * settings of the flushes (docs/design/flush.md).
+ *
+ * Locality: all shards, without a lock.  A race only blurs a measurement.
+ */
+#ifndef LOG_DISK_COSTS_H
+#define LOG_DISK_COSTS_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#define LOG_WAL_THRESHOLD_MIN (8u << 10)
+#define LOG_WAL_THRESHOLD_DEFAULT (32u << 10)
+#define LOG_WAL_THRESHOLD_MAX (128u << 10)
+#define LOG_FLUSH_PERIOD_NS_MAX 100000000u
+
+/* A finished flush. */
+struct log_disk_work {
+    bool is_wal;
+    uint64_t bytes;
+    uint64_t queued_ns;
+    uint64_t duration_ns;
+};
+
+enum log_disk_sum {
+    LOG_DISK_IDLE_NS,
+    LOG_DISK_FLUSH_NS,
+    LOG_DISK_SLOW_FLUSH_NS,
+    LOG_DISK_WAL_FLUSHES,
+    LOG_DISK_WAL_BYTES,
+    LOG_DISK_WRITTEN_BACK_BYTES,
+    LOG_DISK_OWN_FLUSHES, /* of single logs, which sync their own files */
+    LOG_DISK_OWN_BYTES,
+    LOG_DISK_OWN_NS, /* with the time in the queue */
+    LOG_DISK_SLOW_FLUSHES,
+    LOG_DISK_SUMS,
+};
+
+/* Zeroed: nothing is measured yet. */
+struct log_disk_costs {
+    uint32_t fixed_threshold_bytes; /* set before the first flush; 0: the threshold is measured */
+    _Atomic uint32_t running;       /* flushes */
+    _Atomic uint64_t idle_since_ns;
+    _Atomic uint64_t window_ns; /* start of the time that the sums describe */
+    _Atomic uint64_t sums[LOG_DISK_SUMS];
+    _Atomic uint64_t bytes_per_ms;
+    _Atomic uint64_t sync_ns;
+    _Atomic uint32_t threshold_bytes;
+    _Atomic uint32_t period_ns;
+};
+
+void log_disk_costs_begin_flush(struct log_disk_costs *costs, uint64_t now_ns);
+void log_disk_costs_end_flush(struct log_disk_costs *costs, struct log_disk_work work,
+                              uint64_t now_ns);
+/* Counts the second copy of a WAL generation. */
+void log_disk_costs_note_write_back(struct log_disk_costs *costs, uint64_t bytes);
+
+/* Returns the size above which an append is cheaper with a sync of its own than with a second copy.
+ */
+static inline uint32_t log_wal_threshold(const struct log_disk_costs *costs)
+{
+    if (costs->fixed_threshold_bytes != 0) {
+        return costs->fixed_threshold_bytes;
+    }
+    uint32_t bytes = atomic_load_explicit(&costs->threshold_bytes, memory_order_relaxed);
+    return bytes != 0 ? bytes : LOG_WAL_THRESHOLD_DEFAULT;
+}
+
+/* Returns the period at which large flushes start; 0: they start at once. */
+static inline uint32_t log_flush_period_ns(const struct log_disk_costs *costs)
+{
+    return atomic_load_explicit(&costs->period_ns, memory_order_relaxed);
+}
+
+#endif

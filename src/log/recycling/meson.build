@@ -1,0 +1,6 @@
+# Recycled segments.
+log_sources += files(
+  'overwrite.c',
+  'recycled_file.c',
+  'spares.c',
+)
