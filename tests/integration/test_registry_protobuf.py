@@ -180,16 +180,18 @@ def test_a_fetched_text_keeps_the_places_of_its_maps(registry):
     text = registry.get(f"/schemas/ids/{own}")["schema"]
     assert registry.register("copy", **body(text)) == own
     assert id_for(registry, JAVA, "copy", body(WITH_ENTRY)) == latest_for(registry, GO, "s")
-    edits = [("n = 2;", "n = 2; int32 more = 3;", True), ("more = 3;", "more = 4;", True), ("> x =", "> other_map =", False)]
-    for subject, (old, new, counts) in enumerate(edits):
+    text = text.replace("> x =", "> order_tags =")
+    assert registry.code("POST", "/subjects/renamed/versions", body(text)) == 42201
+    for subject, (old, new) in enumerate([("XEntry_", "OrderTagsEntry_"), ("n = 2;", "n = 2; int32 more = 3;")]):
         own = registry.register(str(subject), **body(text.replace(old, new)))
         text = registry.get(f"/schemas/ids/{own}")["schema"]
-        assert "message XEntry_" not in text
-        assert ("message XEntry_" in registry.get(f"/schemas/ids/{latest_for(registry, GO, subject)}")["schema"]) == counts
+        assert "message OrderTagsEntry_" not in text
+        assert "message OrderTagsEntry_" in registry.get(f"/schemas/ids/{latest_for(registry, GO, subject)}")["schema"]
 
 
 def test_a_script_can_delete_each_listed_subject(registry):
     registry.register("s", **body(WITH_MAP))
+    assert registry.code("DELETE", "/subjects/s~indexes~1?permanent=true") == 40405
     for query in ("", "?permanent=true"):
         assert [registry.ok("DELETE", f"/subjects/{name}{query}") for name in registry.get("/subjects?deleted=true")] == [[1], []]
 

@@ -34,7 +34,8 @@ json_t *rest_delete(struct rest_call *call)
     }
     call->failure = failure;
     /* A script that deletes each listed subject comes to a companion after its deletion. */
-    if (versions == NULL && is_subject && failure.code / 100 == MHD_HTTP_NOT_FOUND &&
+    if (versions == NULL && is_subject &&
+        (failure.code == REGISTRY_UNKNOWN_SUBJECT || failure.code == REGISTRY_SUBJECT_IS_DELETED) &&
         registry_origin_of(request.subject).id != 0) {
         return json_array();
     }

@@ -102,6 +102,17 @@ bool rest_indexes_check(struct rest_call *call, const char *text)
     return parses;
 }
 
+bool rest_indexes_check_comments(struct rest_call *call)
+{
+    char *text = map_places_to_messages(sent_text(call));
+    bool fits = !is_by_hand(call) || strstr(text, MAP_PLACE_COMMENT) == NULL;
+    memory_free(text);
+    return fits || schema_failure_set(&call->failure, REGISTRY_INVALID_SCHEMA,
+                                      "A comment \"" MAP_PLACE_COMMENT
+                                      "...\" names no map. Rename or remove it with its map: the "
+                                      "map order_tags has OrderTagsEntry_.");
+}
+
 static bool differ_only_in_places(const struct schema *left, const struct schema *right)
 {
     char *left_text = schema_print(left, SCHEMA_WITHOUT_PLACEHOLDERS).data;

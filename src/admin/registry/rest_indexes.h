@@ -32,6 +32,8 @@ enum schema_form rest_indexes_form(const struct rest_call *call, bool normalizes
 /* Prints the schema of the request in that form, for storing. */
 struct schema_bytes rest_indexes_print(struct rest_call *call, const struct schema *schema,
                                        bool normalizes);
+/* Returns false when a comment of the request's text holds the place of a map that is gone. */
+bool rest_indexes_check_comments(struct rest_call *call);
 /* Returns false when placeholders take this print of the request's schema beyond a limit. */
 bool rest_indexes_check(struct rest_call *call, const char *text);
 

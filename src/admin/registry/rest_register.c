@@ -213,7 +213,8 @@ static bool parse_candidate(struct rest_call *call, struct candidate *candidate)
     candidate->content.text = (struct wire_bytes){(const uint8_t *)candidate->printed.data,
                                                   (int32_t)candidate->printed.length};
     return candidate->printed.length <= REGISTRY_TEXT_BYTES_MAX
-               ? !candidate->has_countings || rest_indexes_check(call, candidate->printed.data)
+               ? !candidate->has_countings || (rest_indexes_check_comments(call) &&
+                                               rest_indexes_check(call, candidate->printed.data))
                : schema_failure_set(&call->failure, REGISTRY_TOO_LARGE,
                                     "The schema exceeds 1 MiB when it is printed.");
 }
