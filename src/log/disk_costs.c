@@ -5,16 +5,21 @@
  *
  * The time of a single flush tells little: a capped volume is fast until the cap is reached, and
  * then all requests wait alike.  A saturated window shows one of the two limits.  The settings
- * drift towards the other one meanwhile, so no wrong estimate lasts.
+ * drift towards the other one meanwhile, so that a later window corrects its estimate.
  */
 #include "log/disk_costs.h"
 
 #define NS_PER_MS 1000000ull
 #define WINDOW_NS (500 * NS_PER_MS)
 #define SLOW_FLUSH_NS (8 * NS_PER_MS)
+#define SLOW_FLUSH_FACTOR 4 /* times the shortest flush */
+#define CONGESTION_STEP 4
+#define CONGESTION_MAX (LOG_CONGESTION_LASTING + 120)
+#define BYTES_PER_MS_MIN 50000 /* a lower rate shows a light load, and not the bandwidth */
 #define BYTES_PER_MS_FIRST (1u << 20)
 /* Steps of one window.  A trial of the bandwidth writes all bytes twice, so it is rare. */
 #define BANDWIDTH_STEP_DIVISOR 512
+#define SHORTEST_STEP_DIVISOR 256
 #define THRESHOLD_STEP_DIVISOR 8
 #define THRESHOLD_TRIAL_DIVISOR 32 /* where the estimates promise a loss */
 
@@ -44,7 +49,7 @@ static uint64_t larger(uint64_t left, uint64_t right)
     return left > right ? left : right;
 }
 
-/* A steady load keeps even a fast disk busy, but its flushes stay short. */
+/* A steady load keeps any disk busy, but its flushes do not wait for each other. */
 static bool is_congested(const struct window *window)
 {
     return window->sums[LOG_DISK_SLOW_FLUSH_NS] > window->sums[LOG_DISK_FLUSH_NS] / 3;
@@ -64,14 +69,18 @@ static enum limit measure(struct estimate *estimate, const struct window *window
         return LIMIT_NONE;
     }
     uint64_t rate = larger(window->bytes / (window->length_ns / NS_PER_MS), 1);
-    if (window->sums[LOG_DISK_WAL_BYTES] > window->sums[LOG_DISK_OWN_BYTES] ||
-        window->bytes / window->syncs >= LOG_WAL_THRESHOLD_MAX || rate > estimate->bytes_per_ms) {
-        estimate->bytes_per_ms = rate;
+    bool is_mostly_wal = window->sums[LOG_DISK_WAL_BYTES] > window->sums[LOG_DISK_OWN_BYTES];
+    if (is_mostly_wal || window->bytes / window->syncs >= LOG_WAL_THRESHOLD_MAX ||
+        rate > estimate->bytes_per_ms) {
+        estimate->bytes_per_ms = larger(rate, BYTES_PER_MS_MIN);
     } else if (estimate->bytes_per_ms < BYTES_PER_MS_FIRST) {
         estimate->bytes_per_ms += estimate->bytes_per_ms / BANDWIDTH_STEP_DIVISOR + 1;
     }
     if (rate >= estimate->bytes_per_ms / 4 * 3) {
         return LIMIT_BANDWIDTH;
+    }
+    if (is_mostly_wal) {
+        return LIMIT_NONE;
     }
     estimate->sync_ns = window->length_ns / window->syncs;
     return LIMIT_SYNCS;
@@ -117,6 +126,14 @@ static uint64_t next_period(const struct estimate *estimate, const struct window
     return period_ns < NS_PER_MS ? 0 : smaller(period_ns, LOG_FLUSH_PERIOD_NS_MAX);
 }
 
+static uint32_t next_congestion(uint32_t congestion, const struct window *window)
+{
+    if (is_congested(window) && window->sums[LOG_DISK_IDLE_NS] <= window->length_ns / 2) {
+        return (uint32_t)smaller(congestion + CONGESTION_STEP, CONGESTION_MAX);
+    }
+    return congestion - (uint32_t)smaller(congestion, window->length_ns / WINDOW_NS);
+}
+
 /* A write-back can span two windows, so the second one gets what exceeds the first one's records.
  */
 static struct window take_window(struct log_disk_costs *costs, uint64_t length_ns)
@@ -145,6 +162,8 @@ static void end_window(struct log_disk_costs *costs, uint64_t length_ns)
     const struct window window = take_window(costs, length_ns);
     enum limit limit = measure(&estimate, &window);
     atomic_store(&costs->bytes_per_ms, estimate.bytes_per_ms);
+    atomic_fetch_add(&costs->shortest_ns, atomic_load(&costs->shortest_ns) / SHORTEST_STEP_DIVISOR);
+    atomic_store(&costs->congestion, next_congestion(atomic_load(&costs->congestion), &window));
     atomic_store(&costs->sync_ns, estimate.sync_ns);
     atomic_store(&costs->threshold_bytes, (uint32_t)next_threshold(&estimate, &window, limit));
     atomic_store(&costs->period_ns, (uint32_t)next_period(&estimate, &window, limit));
@@ -170,13 +189,19 @@ void log_disk_costs_end_flush(struct log_disk_costs *costs, struct log_disk_work
     atomic_store(&costs->idle_since_ns, now_ns);
     atomic_fetch_sub(&costs->running, 1);
     add(costs, LOG_DISK_FLUSH_NS, work.duration_ns);
-    add(costs, LOG_DISK_SLOW_FLUSHES, work.duration_ns >= SLOW_FLUSH_NS);
-    add(costs, LOG_DISK_SLOW_FLUSH_NS, work.duration_ns >= SLOW_FLUSH_NS ? work.duration_ns : 0);
+    uint64_t shortest_ns = atomic_load(&costs->shortest_ns);
+    if (work.bytes > 0 && (shortest_ns == 0 || work.duration_ns < shortest_ns)) {
+        shortest_ns = work.duration_ns;
+        atomic_store(&costs->shortest_ns, shortest_ns);
+    }
+    bool is_slow = work.duration_ns >= larger(SLOW_FLUSH_NS, SLOW_FLUSH_FACTOR * shortest_ns);
+    add(costs, LOG_DISK_SLOW_FLUSHES, is_slow);
+    add(costs, LOG_DISK_SLOW_FLUSH_NS, is_slow ? work.duration_ns : 0);
     add(costs, work.is_wal ? LOG_DISK_WAL_FLUSHES : LOG_DISK_OWN_FLUSHES, work.bytes > 0);
     add(costs, work.is_wal ? LOG_DISK_WAL_BYTES : LOG_DISK_OWN_BYTES, work.bytes);
     add(costs, LOG_DISK_OWN_NS, work.is_wal ? 0 : work.queued_ns + work.duration_ns);
     uint64_t begin_ns = atomic_load(&costs->window_ns);
-    if (now_ns >= begin_ns + WINDOW_NS &&
+    if (costs->fixed_threshold_bytes == 0 && now_ns >= begin_ns + WINDOW_NS &&
         atomic_compare_exchange_strong(&costs->window_ns, &begin_ns, now_ns)) {
         end_window(costs, now_ns - begin_ns);
     }

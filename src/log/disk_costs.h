@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * disk_costs.h -- measures whether bandwidth or syncs limit a broker's disk, and derives two
+ * disk_costs.h -- measures whether bandwidth or syncs limit a broker's disk, and derives the
  * settings of the flushes (docs/design/flush.md).
  *
  * Locality: all shards, without a lock.  A race only blurs a measurement.
@@ -15,6 +15,7 @@
 #define LOG_WAL_THRESHOLD_MIN (8u << 10)
 #define LOG_WAL_THRESHOLD_DEFAULT (32u << 10)
 #define LOG_WAL_THRESHOLD_MAX (128u << 10)
+#define LOG_CONGESTION_LASTING 16
 #define LOG_FLUSH_PERIOD_NS_MAX 100000000u
 
 /* A finished flush. */
@@ -41,11 +42,14 @@ enum log_disk_sum {
 
 /* Zeroed: nothing is measured yet. */
 struct log_disk_costs {
-    uint32_t fixed_threshold_bytes; /* set before the first flush; 0: the threshold is measured */
+    uint32_t fixed_threshold_bytes; /* set before the first flush; 0: the settings are measured */
     _Atomic uint32_t running;       /* flushes */
+    _Atomic uint32_t large_shards;  /* number of shards with a large flush */
     _Atomic uint64_t idle_since_ns;
     _Atomic uint64_t window_ns; /* start of the time that the sums describe */
     _Atomic uint64_t sums[LOG_DISK_SUMS];
+    _Atomic uint64_t shortest_ns; /* of the flushes of the last minutes */
+    _Atomic uint32_t congestion;  /* rises with congested windows, and falls with others */
     _Atomic uint64_t bytes_per_ms;
     _Atomic uint64_t sync_ns;
     _Atomic uint32_t threshold_bytes;
@@ -67,6 +71,12 @@ static inline uint32_t log_wal_threshold(const struct log_disk_costs *costs)
     }
     uint32_t bytes = atomic_load_explicit(&costs->threshold_bytes, memory_order_relaxed);
     return bytes != 0 ? bytes : LOG_WAL_THRESHOLD_DEFAULT;
+}
+
+/* Returns whether the disk has been congested for seconds within the last minute. */
+static inline bool log_disk_is_congested(const struct log_disk_costs *costs)
+{
+    return atomic_load_explicit(&costs->congestion, memory_order_relaxed) >= LOG_CONGESTION_LASTING;
 }
 
 /* Returns the period at which large flushes start; 0: they start at once. */

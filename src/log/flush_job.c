@@ -47,7 +47,9 @@ static void flush_done(struct io_flush *flush)
     if (flush->result == 0) {
         counter_add(&stream->stats.flushes, 1);
         counter_add(&stream->stats.bytes_written, job->flush.bytes);
-        histogram_record(&stream->stats.flush_us, flush->duration_ns / 1000);
+        /* A disk that takes too few syncs shows in the wait for a flush of one's own. */
+        histogram_record(&stream->stats.flush_us,
+                         (flush->duration_ns + (work.is_wal ? 0 : work.queued_ns)) / 1000);
         for (size_t i = 0; i < job->unit_count; i++) {
             job->units[i].log->backlog.newest_flush = (struct log_flush_times){
                 flush->begin_ns, flush->begin_ns + flush->duration_ns, flush->sync_ns};

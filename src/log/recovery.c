@@ -3,7 +3,7 @@
  * recovery.c -- opens a log: turns a directory into a log that is proven whole, or refuses it.
  *
  * Recovery first reads and checks everything, and then changes the disk.  After -EBADMSG the
- * directory is as it was.
+ * directory is as it was, except for spares.
  *
  * The data found may exist only in the page cache.  Its writer may have been killed before it
  * synced, or its sync may have failed.  After a failed sync the kernel takes the pages for clean,
@@ -19,6 +19,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/trace.h"
 #include "log/compaction/compact_pass.h"
 #include "log/create.h"
 #include "log/recycling/recycled_file.h"
@@ -621,7 +622,13 @@ static int seal_recycled(struct recovery *recovery)
 {
     int result = 0;
     for (size_t i = 0; result == 0 && i < recovery->log->segment_count; i++) {
-        result = recycled_file_seal(recovery->log->segments[i]);
+        struct log_segment *segment = recovery->log->segments[i];
+        if (segment->recycled.is_torn) {
+            recovery->tail_was_cut = true;
+            trace_info("%s: a torn write is cut off at offset %" PRIu64, recovery->log->directory,
+                       segment->end_offset);
+        }
+        result = recycled_file_seal(segment);
     }
     return result;
 }
@@ -843,6 +850,20 @@ static void take_positions(const struct recovery *recovery)
     log->control_log_flush_number = 0;
 }
 
+/* The spares of a damaged log are no evidence, and nothing else would remove their deleted records.
+ */
+static void free_unfinished(struct recovery *recovery, bool removes_spares)
+{
+    for (size_t i = 0; i < recovery->unfinished_count; i++) {
+        char *path = recovery->unfinished[i];
+        if (removes_spares && strcmp(strrchr(path, '.'), LOG_SPARE_SUFFIX) == 0) {
+            (void)io_path_remove(path);
+        }
+        memory_free(path);
+    }
+    memory_free(recovery->unfinished);
+}
+
 int log_recover(struct log *log, bool *tail_was_cut, char *error, size_t error_size)
 {
     struct recovery recovery = {.log = log, .error = error, .error_size = error_size};
@@ -867,9 +888,6 @@ int log_recover(struct log *log, bool *tail_was_cut, char *error, size_t error_s
     control_log_state_free(&recovery.state);
     memory_free(recovery.bases);
     memory_free(recovery.obsolete);
-    for (size_t i = 0; i < recovery.unfinished_count; i++) {
-        memory_free(recovery.unfinished[i]);
-    }
-    memory_free(recovery.unfinished);
+    free_unfinished(&recovery, result == -EBADMSG);
     return result;
 }

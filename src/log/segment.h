@@ -29,6 +29,7 @@ struct log_recycled {
     uint32_t mark_position; /* end of the batches that flushes have captured */
     uint32_t flushes;
     uint32_t barriers; /* further syncs within these flushes */
+    bool is_torn;      /* the opening has found no end mark behind the batches */
 };
 
 struct log_segment {

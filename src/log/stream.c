@@ -109,8 +109,12 @@ const struct log_flush_times *log_newest_flush(const struct log *log)
 /* Returns whether a flush shows that the disk works on the oldest one. */
 static bool counts_as_progress(const struct log_flush_job *job)
 {
-    const struct log_flush_job *oldest = job_at(list_first(&job->stream->running_jobs));
-    return job->flush.number - oldest->flush.number <= OVERTAKERS_MAX;
+    const struct log_wal *wal = job->stream->wal;
+    uint64_t oldest = job_at(list_first(&job->stream->running_jobs))->flush.number;
+    if (log_wal_is_writing_deferred(wal) && wal->deferred.flush.number < oldest) {
+        oldest = wal->deferred.flush.number;
+    }
+    return job->flush.number - oldest <= OVERTAKERS_MAX;
 }
 
 uint64_t log_stream_waits_ns(struct log_stream *stream)
@@ -239,7 +243,9 @@ static struct log_flush_job *begin_job(struct log_stream *stream, enum log_queue
     job = job != NULL ? job : log_flush_job_new(stream, kind);
     job->flush.number = ++stream->flush_count;
     atomic_store_explicit(&job->progress, 0, memory_order_relaxed);
-    stream->queues[kind].running_count++;
+    if (stream->queues[kind].running_count++ == 0 && kind == LOG_QUEUE_LARGE) {
+        atomic_fetch_add(&stream->costs->large_shards, 1);
+    }
     list_append(&stream->running_jobs, &job->node);
     return job;
 }
@@ -314,7 +320,8 @@ static void start_wal_flush(struct log_stream *stream)
         }
     }
     if (job != NULL) {
-        wal_linger_note_record(&stream->linger, job->flush.bytes, io_now_ns(stream->loop));
+        wal_linger_note_record(&stream->linger, job->flush.bytes,
+                               log_disk_is_congested(stream->costs), io_now_ns(stream->loop));
         log_flush_job_start(job);
     }
     if (is_full) {
@@ -322,15 +329,16 @@ static void start_wal_flush(struct log_stream *stream)
     }
 }
 
-/* The shards share the limit of large flushes.  Each may have one, so none waits for another. */
+/* On a congested disk, the busy shards divide the large flushes among them. */
 static bool may_start(const struct log_stream *stream, enum log_queue_kind kind)
 {
     uint32_t count = stream->queues[kind].running_count;
     if (kind == LOG_QUEUE_SMALL) {
         return count < SMALL_FLUSHES_MAX;
     }
-    return count == 0 ||
-           (count < DISK_FLUSHES_MAX && atomic_load(&stream->costs->running) < DISK_FLUSHES_MAX);
+    uint32_t shards =
+        log_disk_is_congested(stream->costs) ? atomic_load(&stream->costs->large_shards) : 1;
+    return count * shards < DISK_FLUSHES_MAX;
 }
 
 static void start_own_flushes(struct log_stream *stream, enum log_queue_kind kind)
@@ -401,7 +409,9 @@ void log_stream_end_job(struct log_flush_job *job, int result)
     job->unit_count = 0;
     list_remove(&job->node);
     list_append(&stream->queues[job->kind].spare_jobs, &job->node);
-    stream->queues[job->kind].running_count--;
+    if (--stream->queues[job->kind].running_count == 0 && job->kind == LOG_QUEUE_LARGE) {
+        atomic_fetch_sub(&stream->costs->large_shards, 1);
+    }
     log_cache_trim(stream);
     log_wal_flush_ended(stream->wal, job->kind == LOG_QUEUE_WAL);
     if (result != 0) {

@@ -117,6 +117,14 @@ def repeating(kilobytes: int, connections: int = 1) -> Load:
     return functools.partial(FullTopic.repeat, batch=random_batch(*BATCHES[kilobytes]), connections=connections)
 
 
+def unrecycled(stand: Stand) -> None:
+    broker = stand.stack.enter_context(Flotilla(OURS, stand.bench.places, 1))
+    broker.configure("segment.recycle.ms", 0)
+    stand.start(broker, 12)
+    for system, answer in stand.contest(repeating(16), stand.short_seconds):
+        stand.note("capped, 12 partitions, 16 KB batches, no recycling", system.name, answer)
+
+
 def capped(stand: Stand, partitions: int, kilobytes: int) -> None:
     stand.start_all(1, partitions, has_kafka=False)
     for system, answer in stand.contest(repeating(kilobytes), stand.seconds):
@@ -213,7 +221,7 @@ def variants_of(row: Callable[..., None], pattern: str, key: str, values: list[i
             for partitions in SEGMENT_BYTES for value in values}
 
 
-CAPPED_GROUPS = {"capped": variants_of(capped, "capped_{}_{}kb", "kilobytes", [64, 16]),
+CAPPED_GROUPS = {"capped": variants_of(capped, "capped_{}_{}kb", "kilobytes", [64, 16]) | {"capped_unrecycled": unrecycled},
                  "shards": variants_of(shards, "shards_{}_{}kb", "kilobytes", [64, 16]),
                  "capped_part": variants_of(part, "capped_part_{}_{}mb", "megabytes", [20, 60])}
 GROUPS: dict[str, Rows] = {

@@ -34,6 +34,8 @@
 
 /* Metrics that a function here computes for each request. */
 #define FLUSH_SECONDS "flotilla_log_flush_seconds"
+#define WAL_THRESHOLD "flotilla_wal_threshold_bytes"
+#define DISK_CONGESTED "flotilla_disk_congested"
 #define STAGE_SECONDS "flotilla_produce_stage_seconds"
 #define TURN_SECONDS "flotilla_shard_turn_seconds"
 #define BUSY_SECONDS "flotilla_shard_busy_seconds_total"
@@ -469,6 +471,10 @@ static const struct metric_row rows[] = {
              "Time that a shard has spent in turns; the rate is its busy share."),
     COMPUTED(FLUSH_SECONDS, "", "histogram",
              "Duration of a flush, its wait for the disk included."),
+    COMPUTED(WAL_THRESHOLD, "", "gauge",
+             "Size up to which an append goes through the write-ahead stream."),
+    COMPUTED(DISK_CONGESTED, "", "gauge",
+             "1 if flushes have queued in the disk for seconds within the last minute."),
     COMPUTED(STAGE_SECONDS, "stage=\"...\"", "histogram",
              "Time of an acknowledged batch in its leader, by stage: queue, write, flush and "
              "replication."),
@@ -677,6 +683,10 @@ static void print_flush_times(FILE *out, struct broker *broker)
     }
     print_head(out, FLUSH_SECONDS);
     print_histogram(out, FLUSH_SECONDS, "", parts, count);
+    print_head(out, WAL_THRESHOLD);
+    fprintf(out, WAL_THRESHOLD " %" PRIu32 "\n", log_wal_threshold(&broker->disk_costs));
+    print_head(out, DISK_CONGESTED);
+    fprintf(out, DISK_CONGESTED " %d\n", log_disk_is_congested(&broker->disk_costs));
 }
 
 static void print_produce_stages(FILE *out, struct broker *broker)

@@ -94,8 +94,8 @@ static int skip_batches(struct log_window *window, uint64_t base_offset, uint64_
     return result < 0 ? result : find_mark(window, base_offset, position, *position, &write_start);
 }
 
-/* A write begins only when the one before is durable, so a mark tells whether the bad place lies in
- * the last write. */
+/* Returns as skip_batches() does.  A write begins only when the one before is durable, so a mark
+ * tells whether the bad place lies in the last write. */
 static int find_end(struct log_window *window, uint64_t base_offset, uint64_t *end, uint64_t offset)
 {
     uint64_t from = *end;
@@ -110,7 +110,10 @@ static int find_end(struct log_window *window, uint64_t base_offset, uint64_t *e
     uint64_t position = *end;
     uint32_t write_start = 0;
     result = find_mark(window, base_offset, &position, from + RECYCLED_REACH_BYTES, &write_start);
-    return result == 1 && write_start > *end ? -EBADMSG : result;
+    if (result != 1) {
+        return result;
+    }
+    return write_start > *end ? -EBADMSG : 0;
 }
 
 int recycled_file_find_end(struct log_segment *segment, const struct log_checkpoint *checkpoint,
@@ -133,7 +136,8 @@ int recycled_file_find_end(struct log_segment *segment, const struct log_checkpo
                           is_checkpointed ? checkpoint->offset : segment->base_offset);
         if (end <= footer) { /* or else a client's batch only ends like a footer */
             segment->recycled = (struct log_recycled){.footer_position = (uint32_t)footer,
-                                                      .mark_position = (uint32_t)end};
+                                                      .mark_position = (uint32_t)end,
+                                                      .is_torn = result == 0 && end > 0};
             *file_size = end;
         }
     }

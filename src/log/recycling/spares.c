@@ -80,17 +80,18 @@ static bool is_recent(const struct log_stream *stream, uint64_t time_ns)
 
 /* ---- The files ---- */
 
-static int rename_segment(const struct spare *spare, const char *path)
+static void rename_run(struct io_work *work)
 {
+    const struct spare *spare = container_of(work, struct spare, work);
     char *former = path_of(spare, LOG_SEGMENT_SUFFIX);
+    char *path = path_of(spare, LOG_SPARE_SUFFIX);
     io_file_pool_keep(spare->log->stream->files, former, IO_KEEP_IF_ROOM);
     (void)log_remove_files(spare->log->directory, spare->base_offset, false);
-    int result = io_path_rename(former, path);
-    if (result != 0) {
+    if (io_path_rename(former, path) != 0) {
         (void)io_path_remove(former);
     }
     memory_free(former);
-    return result;
+    memory_free(path);
 }
 
 /* A file that fails in any way is removed, and so holds no acknowledged write later. */
@@ -98,9 +99,7 @@ static void tend_run(struct io_work *work)
 {
     struct spare *spare = container_of(work, struct spare, work);
     char *path = path_of(spare, LOG_SPARE_SUFFIX);
-    bool stays =
-        (spare->state != SPARE_CHOSEN || rename_segment(spare, path) == 0) && !spare->is_expired;
-    int result = stays ? io_path_reclaim(path) : -ECANCELED;
+    int result = spare->is_expired ? -ECANCELED : io_path_reclaim(path);
     if (result == -EBUSY) {
         spare->state = SPARE_IN_USE;
     } else if (result == 0 && recycled_file_prepare(path, spare->size_bytes) == 0) {
@@ -129,6 +128,12 @@ static void tend(struct spare *spare)
         log->works++;
         io_long_work_submit(log->stream->loop, &spare->work);
     }
+}
+
+static void rename_done(struct io_work *work)
+{
+    tend_done(work);
+    tend(container_of(work, struct spare, work));
 }
 
 /* ---- Time ---- */
@@ -252,7 +257,11 @@ bool log_spares_adopt(struct log *log, uint64_t base_offset)
     if (spare == NULL || spare->base_offset != base_offset) {
         return false;
     }
-    tend(spare);
+    /* The worker keeps the order with the reads that still open the segment by its name. */
+    spare->is_working = true;
+    spare->work = (struct io_work){.run = rename_run, .done = rename_done};
+    log->works++;
+    io_work_submit(log->stream->loop, &spare->work);
     return true;
 }
 

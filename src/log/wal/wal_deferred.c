@@ -109,6 +109,7 @@ void wal_deferred_write(struct log_wal *wal)
             place = batch->next;
         } while (place != 0);
     }
+    flush->number = ++wal->stream->flush_count;
     log_flush_seal(flush);
     deferred->is_writing = true;
     deferred->submitted = (struct io_flush){

@@ -2,9 +2,9 @@
  *
  * wal_linger.h -- lets a busy write-ahead stream wait for a fuller record.
  *
- * A record ends with zeros up to a whole block, and costs a sync.  A fast disk would otherwise get
- * thousands of short records a second.  A light load never waits, and clients that send nothing
- * more before their responses end the waiting for a while.
+ * A record ends with zeros up to a whole block, and costs a sync.  The wait saves both, but delays
+ * every client of the shard.  So it needs a congested disk and a heavy load.  Clients that send
+ * nothing more before their responses end the waiting for a while.
  *
  * Locality: plain data; the shard.
  */
@@ -29,6 +29,7 @@ struct wal_linger {
 
 /* Returns the time before which a record of so many bytes does not start, or 0. */
 uint64_t wal_linger_due_ns(const struct wal_linger *linger, uint64_t bytes);
-void wal_linger_note_record(struct wal_linger *linger, uint64_t bytes, uint64_t now_ns);
+void wal_linger_note_record(struct wal_linger *linger, uint64_t bytes, bool is_disk_congested,
+                            uint64_t now_ns);
 
 #endif

@@ -593,16 +593,16 @@ void fake_hang(const char *path)
 
 bool fake_step_short(void)
 {
+    bool is_ordered_hung = false;
     list_for_each(&disk.flushes, node)
     {
         struct io_flush *flush = container_of(node, struct io_flush, node);
-        if (flush->step_count == 0 || flush->steps[0].file != disk.hung_file) {
+        bool hangs = flush->step_count > 0 && flush->steps[0].file == disk.hung_file;
+        if (!hangs && (flush->is_parallel || !is_ordered_hung)) {
             step_flush(flush);
             return true;
         }
-        if (!flush->is_parallel) {
-            break;
-        }
+        is_ordered_hung = is_ordered_hung || !flush->is_parallel;
     }
     return run_work(&disk.works);
 }

@@ -85,6 +85,17 @@ static void test_a_disk_that_keeps_up_returns_to_the_default(void **state)
     }
 }
 
+/* The modelled bandwidth stands for the offered load here. */
+static void test_a_light_load_on_a_slow_disk_keeps_sharing_syncs(void **state)
+{
+    (void)state;
+    begin();
+    assert_int_equal(run((struct disk){100, 250, 1, 0}, 10 * KB), 100);
+    assert_false(log_disk_is_congested(&costs));
+    assert_in_range(run((struct disk){10, 250, 5, 0}, 10 * KB), 99, 100);
+    assert_true(log_disk_is_congested(&costs));
+}
+
 static void test_only_medium_flushes_under_a_cap_get_a_period(void **state)
 {
     (void)state;
@@ -102,6 +113,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_clearly_faster_way_takes_most_of_the_time),
         cmocka_unit_test(test_a_disk_that_keeps_up_returns_to_the_default),
+        cmocka_unit_test(test_a_light_load_on_a_slow_disk_keeps_sharing_syncs),
         cmocka_unit_test(test_only_medium_flushes_under_a_cap_get_a_period),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

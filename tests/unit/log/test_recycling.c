@@ -314,6 +314,34 @@ static void test_small_flushes_seal_the_segment(void **state)
     check_reopened();
 }
 
+static void test_a_segment_keeps_its_name_for_the_reads_that_wait(void **state)
+{
+    (void)state;
+    fill_two_segments();
+    assert_true(log_apply_retention(fixture.log, &(struct log_retention){.retention_ms = -1}, 0));
+    fixture_begin_submit(0);
+    while (fixture.result != 0) {
+        assert_true(fake_step_short());
+    }
+    (void)fake_step_long();
+    assert_true(io_path_exists(FIRST));
+    fixture_close();
+    check_reopened();
+}
+
+static void test_a_damaged_log_keeps_no_spare(void **state)
+{
+    (void)state;
+    fill_two_segments();
+    drop_first_segment();
+    fixture_kill();
+    assert_true(io_path_exists(SPARE));
+    fake_file_put(FIXTURE_DIRECTORY "/epochs", "", 0);
+    assert_int_equal(fixture_open(&options), -EBADMSG);
+    assert_false(io_path_exists(SPARE));
+    fake_reset();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -328,6 +356,8 @@ int main(void)
         cmocka_unit_test(test_a_file_is_overwritten_only_after_its_last_reader),
         cmocka_unit_test(test_a_removed_spare_does_no_harm),
         cmocka_unit_test(test_small_flushes_seal_the_segment),
+        cmocka_unit_test(test_a_segment_keeps_its_name_for_the_reads_that_wait),
+        cmocka_unit_test(test_a_damaged_log_keeps_no_spare),
     };
     fixture_silence_errors();
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -129,10 +129,13 @@ static int count_waiting(int count, size_t bytes)
     return waiting;
 }
 
-static void test_only_a_busy_stream_lingers_and_never_with_a_vote(void **state)
+static void test_only_many_appends_to_a_congested_disk_linger(void **state)
 {
     (void)state;
     begin(LOGS);
+    assert_int_equal(count_waiting(500, MEDIUM), 0);
+    (void)count_waiting(400, SMALL);
+    shard.stream->costs->congestion = 2 * LOG_CONGESTION_LASTING;
     assert_int_equal(count_waiting(500, SMALL), 0);
     (void)count_waiting(400, MEDIUM);
     assert_int_equal(count_waiting(50, MEDIUM), 40);
@@ -146,6 +149,7 @@ static void test_a_client_that_waits_for_each_response_ends_the_lingering(void *
 {
     (void)state;
     begin(LOGS);
+    shard.stream->costs->congestion = 2 * LOG_CONGESTION_LASTING;
     int waited_ms = 0;
     for (size_t i = 0; i < 2000; i++) {
         pass_ms(1);
@@ -157,6 +161,23 @@ static void test_a_client_that_waits_for_each_response_ends_the_lingering(void *
     survive_and_end();
 }
 
+static void test_busy_logs_do_not_hide_a_deferred_write_that_hangs(void **state)
+{
+    (void)state;
+    begin(LOGS);
+    produce(SMALL);
+    fake_hang(SEGMENT);
+    pass_ms(1000);
+    assert_false(write_to(1, SMALL));
+    for (uint64_t i = 0; i < 100; i++) {
+        fake_advance_ms(1);
+        assert_true(write_to(2, LARGE / 2));
+        assert_int_equal(log_stream_waits_ns(shard.stream), i < 64 ? 0 : (i - 63) * MS);
+    }
+    fake_hang(NULL);
+    survive_and_end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -165,8 +186,9 @@ int main(void)
         cmocka_unit_test(test_a_cut_that_waits_for_the_write_back_holds_up_no_other_log),
         cmocka_unit_test(test_a_busy_log_writes_also_its_small_flushes_once),
         cmocka_unit_test(test_only_large_writes_wait_for_their_period),
-        cmocka_unit_test(test_only_a_busy_stream_lingers_and_never_with_a_vote),
+        cmocka_unit_test(test_only_many_appends_to_a_congested_disk_linger),
         cmocka_unit_test(test_a_client_that_waits_for_each_response_ends_the_lingering),
+        cmocka_unit_test(test_busy_logs_do_not_hide_a_deferred_write_that_hangs),
     };
     fixture_silence_errors();
     return cmocka_run_group_tests(tests, NULL, NULL);
