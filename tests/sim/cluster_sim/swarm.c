@@ -540,7 +540,7 @@ static void settle_sweep(struct swarm *swarm)
                       .segment_bytes = 8192,
                       .retention_bytes = recycles ? 8192 : -1},
         .producers = 2,
-        .produce_mean_ms = recycles ? 150 : 200,
+        .produce_mean_ms = 200,
         .records_max = 3,
         .record_bytes_max = 1500,
         .window = 2,
