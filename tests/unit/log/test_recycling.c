@@ -133,8 +133,8 @@ static void test_a_crash_at_every_operation(void **state)
     (void)state;
     bool is_within = true;
     for (uint32_t round = 0; is_within; round++) {
-        is_within = kill_at(1 + round / 40);
-        if (round % 40 > 0) {
+        is_within = kill_at(1 + round / 200);
+        if (round % 200 > 0) {
             cut_power(round);
         }
         check_reopened();
