@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#define BATCH_BYTES ((size_t)1018) /* a sector ends 6, 12 and 18 bytes into three heads */
+#define BATCH_BYTES ((size_t)1021) /* a sector ends 15 bytes into the sixth head */
 #define BATCHES 12u                /* of a segment */
 #define THIRD (2ull * BATCHES)     /* base offset of the recycled segment */
 #define RECYCLE_MS 60000
@@ -118,9 +118,9 @@ static bool kill_at(uint32_t operation)
     fill_two_segments();
     fake_fail_at(operation, -EIO, true);
     drop_first_segment();
-    produce(1);
-    produce(4);
-    produce(4);
+    produce(3);
+    produce(3);
+    produce(3);
     produce(5);
     bool is_within = !fake_fault_is_ahead();
     assert_true(is_within || counter_read(&fixture.stream->stats.recycled_segments) == 1);
@@ -133,8 +133,8 @@ static void test_a_crash_at_every_operation(void **state)
     (void)state;
     bool is_within = true;
     for (uint32_t round = 0; is_within; round++) {
-        is_within = kill_at(1 + round / 200);
-        if (round % 200 > 0) {
+        is_within = kill_at(1 + round / 400);
+        if (round % 400 > 0) {
             cut_power(round);
         }
         check_reopened();
@@ -146,9 +146,9 @@ static void test_a_crash_at_every_operation_of_the_opening(void **state)
     (void)state;
     bool is_over = false;
     for (uint32_t round = 0; !is_over; round++) {
-        begin_recycled(4);
-        fake_fail_at(6, -EIO, true);
-        produce(6);
+        begin_recycled(7);
+        fake_fail_at(5, -EIO, true);
+        produce(4);
         fixture_kill();
         fake_fail_at(1 + round / 60, -EIO, true);
         is_over = fixture_open(&options) == 0;
@@ -164,7 +164,7 @@ static void test_a_crash_at_every_operation_of_the_opening(void **state)
 static void test_a_kill_reveals_no_batch_within_old_records(void **state)
 {
     (void)state;
-    for (uint32_t operation = 1; operation < 12; operation++) {
+    for (uint32_t operation = 1; operation < 24; operation++) {
         begin_recycled(4);
         for (size_t i = 9; i < 11; i++) {
             size_t size = 0;
@@ -186,7 +186,7 @@ static void test_damage_before_the_last_write_is_refused(void **state)
     for (size_t position = 0; position < 5 * BATCH_BYTES; position += 7) {
         size_t size = 0;
         begin_recycled(5);
-        produce(2);
+        produce(1);
         fixture_kill();
         fake_file(RECYCLED, &size)[position] ^= 0x10;
         assert_int_equal(fixture_open(&options), -EBADMSG);
