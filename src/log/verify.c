@@ -56,6 +56,15 @@ static int good_batch_behind(struct log_window *window, const struct log_segment
     return 0;
 }
 
+/* A sector may end within the leading zeros of the next base offset.  These do not show that the
+ * sector was lost. */
+static uint64_t first_telling_byte(const struct log_segment *segment)
+{
+    uint64_t rest = TORN_SECTOR_BYTES - segment->size_bytes % TORN_SECTOR_BYTES;
+    bool are_zeros = rest < sizeof(uint64_t) && segment->end_offset >> (64 - 8 * rest) == 0;
+    return segment->size_bytes + (are_zeros ? rest : 0);
+}
+
 /* Classifies the bytes after the last good batch. */
 static int judge(struct log_window *window, const struct log_segment *segment,
                  const struct log_history *history, struct log_verified *verified)
@@ -89,7 +98,8 @@ static int judge(struct log_window *window, const struct log_segment *segment,
     if (result != 0) {
         return result;
     }
-    if (!torn_has_unwritten_sector(data, (size_t)shown, position, position, position + claimed)) {
+    if (!torn_has_unwritten_sector(data, (size_t)shown, position, first_telling_byte(segment),
+                                   position + claimed)) {
         verified->end = LOG_END_DAMAGED;
     }
     return 0;
