@@ -471,6 +471,30 @@ static void test_failed_reset(void **state)
     fake_reset();
 }
 
+/* The second batch begins seven bytes before the end of a sector. */
+static void test_zeros_at_the_end_of_a_sector_are_torn_only_where_the_offset_has_none(void **state)
+{
+    (void)state;
+    const struct log_options large = {
+        .segment_bytes = 1 << 20, .segment_ms = UINT32_MAX, .index_interval_bytes = 4096};
+    for (uint32_t offset = 255; offset <= 256; offset++) {
+        size_t size = 0;
+        fake_reset();
+        assert_int_equal(fixture_open(&large), 0);
+        fixture_append_term(fixture.log, 1);
+        fixture_append_batch(fixture.log, 1, offset, 444, 1000, 1);
+        fixture_append_batches(1, 2);
+        assert_int_equal(fixture_submit(1), 0);
+        fixture_kill();
+        uint8_t *head = fake_file(FIXTURE_DIRECTORY "/00000000000000000000.log", &size) + 505;
+        head[offset == 255 ? 7 : 6] = 0;
+        assert_int_equal(fixture_open(&large), offset == 255 ? -EBADMSG : 0);
+    }
+    assert_int_equal(fixture.found.end_offset, 256);
+    fixture_close();
+    fake_reset();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -487,6 +511,7 @@ int main(void)
         cmocka_unit_test(test_reset),
         cmocka_unit_test(test_reset_after_retention),
         cmocka_unit_test(test_failed_reset),
+        cmocka_unit_test(test_zeros_at_the_end_of_a_sector_are_torn_only_where_the_offset_has_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
