@@ -415,6 +415,8 @@ static void backlog_moves_on_a_link_that_other_groups_fill(void **state)
     const uint64_t used_bytes = REPLICA_PEER_WINDOW_BYTES_MAX / 4 * 3;
     peer->inflight_bytes += used_bytes;
     nodes_connect(cluster);
+    /* Group 1002 must need this follower for its majority, or its entries become backlog too. */
+    nodes_cut_off(cluster, (transfer_target + 2) % 3);
     nodes_run_until(cluster, backlog_has_arrived);
     peer->inflight_bytes -= used_bytes;
     assert_int_equal(nodes_applier(cluster, away, 1001)->batches, 11);
