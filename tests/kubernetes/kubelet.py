@@ -5,6 +5,7 @@ import itertools
 import math
 import re
 import ssl
+import shlex
 import subprocess
 import threading
 import time
@@ -14,6 +15,7 @@ from control_plane import DNS_ADDRESS
 from volumes import Volumes
 
 POD_NETWORK = "10.244.0"
+GATEWAY_MAC = "02:00:00:00:00:01"
 TURN_SECONDS = 0.5
 RESTART_SECONDS = 10
 STOP_SECONDS_MIN = 2  # after a hook that has used up the grace period
@@ -219,8 +221,18 @@ class Kubelet:
         self.threads = []
         self.rules = None
         self.is_closing = threading.Event()
-        engine.podman("network", "create", "--disable-dns", f"--subnet={POD_NETWORK}.0/24", "pods")
+        self.create_network()
         self.spawn(self.serve)
+
+    def create_network(self):
+        """Gives the bridge a fixed MAC address. Linux else takes the lowest of its ports, which changes with the pods, and a
+        pod with the old one reaches neither DNS nor Services until its ARP entry expires. The spare port keeps podman
+        from deleting the bridge with the last pod."""
+        self.engine.podman("network", "create", "--disable-dns", f"--subnet={POD_NETWORK}.0/24", "pods")
+        bridge = self.plane.run(shlex.join([*self.podman, "network", "inspect", "--format={{.NetworkInterface}}", "pods"])).strip()
+        self.plane.run(f"""ip link add {bridge} up address {GATEWAY_MAC} type bridge
+                           ip address add {POD_NETWORK}.1/24 dev {bridge}
+                           ip link add spare master {bridge} type veth""")
 
     def spawn(self, work):
         def guarded():

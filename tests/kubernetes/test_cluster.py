@@ -8,6 +8,7 @@ import pytest
 
 from cluster import PATIENCE_SECONDS, wait_for
 from control_plane import ApiError
+from kubelet import GATEWAY_MAC
 from release import Load, Release, blocks
 
 CERTIFY, STORE_SECRETS, INSTALL = blocks("Install")
@@ -133,9 +134,11 @@ def test_all_brokers_are_killed_under_load_and_return_with_new_addresses(release
     with Load(release.plane, release.client, "killed"):
         for pod in before:
             pod.grace_seconds = 0
-        release.run("kubectl -n kafka delete pods flotilla-1 flotilla-2 flotilla-3")
+        # The wait of kubectl can hang when a new pod takes the name at once.
+        release.run("kubectl -n kafka delete pods --wait=false flotilla-1 flotilla-2 flotilla-3")
         release.wait_until_well(without=before)
     assert [pod.statuses for pod in before] == [[137]] * 3
+    assert GATEWAY_MAC in release.run("kubectl -n kafka exec client -- cat /proc/net/arp")
 
 
 def test_changed_secrets_take_effect_without_a_restart(release):
