@@ -137,6 +137,18 @@ def test_a_producer_dials_a_silent_address_again_before_its_timeout():
                 tool.kill()
 
 
+def test_a_producer_dials_often_while_its_broker_is_away():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        server.settimeout(PATIENCE_SECONDS)
+        words = ["produce", "x", "-v", "x", "--timeout-ms", "30000", "-b", f"127.0.0.1:{server.getsockname()[1]}"]
+        with subprocess.Popen([BUILD / "flotilla", *words]) as tool:
+            try:
+                for _ in range(13):  # more than librdkafka's own back-off allows within the timeout
+                    server.accept()[0].close()
+            finally:
+                tool.kill()
+
+
 @pytest.fixture
 def dev_broker(tmp_path):
     """A single broker without a config file, in an empty directory."""

@@ -122,6 +122,7 @@ static bool set_connection(rd_kafka_conf_t *config, const struct tool_options *o
     const char *const set[] = {
         "bootstrap.servers", brokers,
         "socket.connection.setup.timeout.ms", setup_timeout,
+        "reconnect.backoff.max.ms", "1000", /* as in Java; the default is a third of our timeout */
         "security.protocol", protocol_of(security),
         "ssl.endpoint.identification.algorithm", "https",
         "ssl.ca.location", security->tls_ca,
