@@ -1,4 +1,4 @@
-# Flotilla: one static library per module (src/<module>), linked downwards only; see docs/ARCHITECTURE.md.
+# Flotilla: one static library per module (src/<module>), linked downwards only; see docs/internals/ARCHITECTURE.md.
 project('flotilla', ['c', 'cpp'],
   version: '0.1.0',
   license: 'Apache-2.0',

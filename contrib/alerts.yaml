@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. docs/MONITORING.md says what to do about each alert.
+# Alert rules for Prometheus. docs/operating/MONITORING.md says what to do about each alert.
 # A job stands for one cluster. `promtool test rules alerts_test.yaml` checks a change.
 # Some rules on queues and delay topics fall back on a broker's sum, for those that have no metrics of their own.
 groups:

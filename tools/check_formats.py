@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Fails when a format on disk or between brokers has changed without a new version (docs/design/formats.md).
+"""Fails when a format on disk or between brokers has changed without a new version (docs/internals/design/formats.md).
 
 tests/formats.lock holds a fingerprint for each version of each format.  For a schema, the fingerprint covers the
 fields of this version.  For a hand-written format, it covers the functions that write the bytes, and their constants.
@@ -18,7 +18,7 @@ sys.path.insert(0, str(TOOLS / "wire_generator"))
 from schema import load  # noqa: E402
 
 FIRST_OWN_TYPE = 1000  # Kafka defines the requests below
-LOCK_HEAD = "# Format, version, fingerprint.  Written by tools/check_formats.py; see docs/design/formats.md.\n"
+LOCK_HEAD = "# Format, version, fingerprint.  Written by tools/check_formats.py; see docs/internals/design/formats.md.\n"
 
 Fingerprints = dict[tuple[str, str], str]
 
@@ -222,7 +222,7 @@ def main() -> int:
     problems += differences(found, locked)
     print(*problems, f"{len(found)} versions of formats looked at, {len(problems)} problems", sep="\n")
     if problems:
-        print("docs/design/formats.md says how to change a format")
+        print("docs/internals/design/formats.md says how to change a format")
     return 1 if problems else 0
 
 

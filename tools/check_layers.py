@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Refuses an include that goes up: docs/ARCHITECTURE.md says which module may include which.
+"""Refuses an include that goes up: docs/internals/ARCHITECTURE.md says which module may include which.
 
 A module is a folder of src that holds sources, such as raft or broker/api.  A row such as "log/:" makes the
 subfolders without a row part of the module.  A header whose head has a line "Private: ..." is for its own module, and for
@@ -21,10 +21,10 @@ Report = collections.abc.Callable[[pathlib.Path, int, str], None]
 
 
 def read_layers(root: pathlib.Path) -> dict[str, set[str]]:
-    text = (root / "docs/ARCHITECTURE.md").read_text()
+    text = (root / "docs/internals/ARCHITECTURE.md").read_text()
     block = re.search(r"```layers\n(.*?)```", text, re.S)
     if block is None:
-        sys.exit("docs/ARCHITECTURE.md: the layers block is missing")
+        sys.exit("docs/internals/ARCHITECTURE.md: the layers block is missing")
     layers: dict[str, set[str]] = {}
     for line in block.group(1).splitlines():
         row, allowed = line.split(":")
@@ -50,7 +50,7 @@ def objection(root: pathlib.Path, module: str, target: str, layers: dict[str, se
     if other == module:
         return None
     if other not in layers[module] and target not in layers[module]:
-        return (f"{module} may not include {target}; the layers block of docs/ARCHITECTURE.md allows: "
+        return (f"{module} may not include {target}; the layers block of docs/internals/ARCHITECTURE.md allows: "
                 f"{' '.join(sorted(layers[module]))}")
     header = root / "src" / target
     is_invited = other.rpartition("/")[0] == module or target in layers[module]
@@ -66,7 +66,7 @@ def check(root: pathlib.Path, report: Report) -> list[pathlib.Path]:
     for path in paths:
         module = module_of(str(path.parent.relative_to(root / "src")), layers)
         if module not in layers:
-            report(path, 1, f"module {module} is not in the layers block of docs/ARCHITECTURE.md")
+            report(path, 1, f"module {module} is not in the layers block of docs/internals/ARCHITECTURE.md")
             continue
         for number, line in enumerate(path.read_text().splitlines(), 1):
             include = INCLUDE.match(line)
@@ -87,7 +87,7 @@ def main() -> int:
     def report(path: pathlib.Path, line: int, text: str) -> None:
         problems.append(f"{path.relative_to(options.root)}:{line}: {text}")
 
-    read = [options.root / "docs/ARCHITECTURE.md", *check(options.root, report)]
+    read = [options.root / "docs/internals/ARCHITECTURE.md", *check(options.root, report)]
     for problem in problems:
         print(problem)
     if options.stamp is not None and not problems:

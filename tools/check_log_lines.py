@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares docs/LOG_LINES.md, and log lines in the manuals for operators, with the texts of the sources.
+"""Compares docs/reference/LOG_LINES.md, and log lines in the manuals for operators, with the texts of the sources.
 
 tools/check_style runs it.  Every warning needs a row, and every row a log line that still exists.  A row quotes the
 beginning of the line, or a part after a value, with "…" for each value:
@@ -12,8 +12,8 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-PAGE = ROOT / "docs/LOG_LINES.md"
-MANUALS = (ROOT / "docs/OPERATING.md", ROOT / "docs/EMERGENCIES.md")
+PAGE = ROOT / "docs/reference/LOG_LINES.md"
+MANUALS = (ROOT / "docs/operating/OPERATING.md", ROOT / "docs/operating/EMERGENCIES.md")
 VALUE = "\0"  # stands for what printf fills in
 
 STRING = re.compile(r'"((?:\\.|[^"\\])*)"')
@@ -61,7 +61,7 @@ def check(report: collections.abc.Callable[[pathlib.Path, int, str], None]) -> N
             if re.search("[a-z]{3}", text) and not any(describes(quote, text) for _, quote in quotes):
                 shown = text.replace(VALUE, "…")
                 report(path, source.count("\n", 0, match.start()) + 1,
-                       f'docs/LOG_LINES.md does not explain "{shown}": add it, or change the row with the old words')
+                       f'docs/reference/LOG_LINES.md does not explain "{shown}": add it, or change the row with the old words')
     for page, quoted in ((PAGE, quotes), *((manual, list(quotes_of_manual(manual))) for manual in MANUALS)):
         for number, quote in quoted:
             if not any(describes(quote, text) for text in texts):

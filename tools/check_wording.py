@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Finds sentences that begin with a pronoun instead of the name of the thing that acts (docs/HACKING.md).
+"""Finds sentences that begin with a pronoun instead of the name of the thing that acts (docs/internals/HACKING.md).
 
 tools/check_style refuses them.  To list those of a path:
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * claim.h -- decides from the markers in an archive whether a cluster owns it
- * (docs/design/archive.md).
+ * (docs/internals/design/archive.md).
  *
  * A marker is an object whose key says all:  <cluster id>/owner/<archive id>/<epoch>-<token>
  *

@@ -3,7 +3,7 @@
  * list.h -- the objects that hold the remote tier of a partition, as its Raft log has named them.
  *
  * The list is applied state: the same notes and moved starts give the same list on every replica.
- * An object counts only while it is in the list (docs/design/archive.md).
+ * An object counts only while it is in the list (docs/internals/design/archive.md).
  *
  * Invariants: the objects follow each other without a gap, the first one holds the start offset,
  * and the leader epochs never fall.

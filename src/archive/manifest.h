@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * manifest.h -- the manifest, which names all that belongs to a back-up, and the keys of back-ups
- * (docs/design/backup.md).
+ * (docs/internals/design/backup.md).
  *
  *     uint32 magic | int16 version | uint32 checksum of the rest | wire/backup_manifest.h
  *

@@ -8,7 +8,7 @@
  * An object covers a range of committed offsets.  Its batches ascend and may leave gaps, as in a
  * compacted log.  A chunk is a run of whole batches that a reader can fetch and check by itself.
  * The trailer lists the chunks, the term starts, and the transactions that a consumer with
- * read_committed must know.  docs/design/formats.md has the layout.
+ * read_committed must know.  docs/internals/design/formats.md has the layout.
  *
  * Checksums form a chain.  The description of an object (struct archive_object) stands in a Raft
  * log or a manifest, and has the checksum of the trailer.  The trailer has one for the heads of

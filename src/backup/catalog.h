@@ -4,7 +4,7 @@
  * be deleted.
  *
  * The caller adds all listed keys, and then the manifests that the catalog asks for.  Only a
- * controller leader that is confirmed after this may delete (docs/design/backup.md).
+ * controller leader that is confirmed after this may delete (docs/internals/design/backup.md).
  *
  * Does no I/O.  Locality: its owner, on any thread.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * plan.h -- the making of one back-up: calls to the leaders of partitions out, their answers in,
- * and at last a manifest (docs/design/backup.md).
+ * and at last a manifest (docs/internals/design/backup.md).
  *
  * A round is a cut and the uploads up to it.  A step begins when all calls of the one before have
  * ended.  A spoiled round is followed by another, which keeps the uploads that still fit.  So does

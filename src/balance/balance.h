@@ -3,7 +3,8 @@
  * balance.h -- plans which replicas and preferred leaders move to which brokers.
  *
  * The plan is a pure function of the assignment and the brokers' reports.  It pursues the goals of
- * BALANCE_GOALS in their order, and no move harms an earlier goal (docs/design/balance.md).
+ * BALANCE_GOALS in their order, and no move harms an earlier goal
+ * (docs/internals/design/balance.md).
  *
  * Does no I/O and knows no time.  Locality: any thread.
  */

@@ -1,4 +1,4 @@
-# The broker, in folders of which each includes only those before it (docs/ARCHITECTURE.md).
+# The broker, in folders of which each includes only those before it (docs/internals/ARCHITECTURE.md).
 broker_sources = files(
   'broker.c',
   'partition_feature_table.c',

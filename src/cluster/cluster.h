@@ -53,7 +53,8 @@
 #define CLUSTER_QUOTAS_MAX 100000           /* entities */
 #define CLUSTER_NAMES_BYTES_MAX (32u << 20) /* of all ACLs, and of all entities */
 
-/* The data directory of a broker, as the broker describes it (docs/design/identity.md). */
+/* The data directory of a broker, as the broker describes it (docs/internals/design/identity.md).
+ */
 struct cluster_directory {
     struct uuid id; /* zero: sent by an earlier version, which has no such id */
     /* Every start of the process on this directory has a number, one above the previous one, and an

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * directory.c -- recognizes outdated data directories of brokers (docs/design/identity.md).
+ * directory.c -- recognizes outdated data directories of brokers
+ * (docs/internals/design/identity.md).
  *
  * A broker registers with the id of its directory and the starts recorded there (cluster.h).  The
  * metadata keeps the directory and last start of every registered broker, and the directories that

@@ -4,7 +4,7 @@
  *
  * A cluster without a record about a feature is at the feature's lowest level.  A level rises only
  * when every broker has shown that it supports the new one, and never falls
- * (docs/design/formats.md).
+ * (docs/internals/design/formats.md).
  *
  * Locality: the shard that owns the copy of the metadata.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * topic_rules.c -- see topic_rules.h.  docs/TOPIC_RULES.md is printed from these tables.
+ * topic_rules.c -- see topic_rules.h.  docs/reference/TOPIC_RULES.md is printed from these tables.
  */
 #include "cluster/topic_rules.h"
 

@@ -82,7 +82,7 @@ static void print_markdown_row(const struct config_row *row, const char *subject
            row->default_text, *row->default_text != 0 ? "`" : "", row->kafka_name, row->text);
 }
 
-/* Prints docs/CONFIG.md; a test compares them. */
+/* Prints docs/reference/CONFIG.md; a test compares them. */
 static void print_markdown(void)
 {
     printf(
@@ -98,7 +98,7 @@ static void print_markdown(void)
         "With `--environment`, the variable `FLOTILLAD_BROKER_ID` sets `broker_id`, and so on for "
         "every key. A variable wins over\n"
         "the file, and a flag over both. `flotillad --check FILE` [lists the faults of a "
-        "config](INSTALL.md#check-a-config).\n\n"
+        "config](../operating/INSTALL.md#check-a-config).\n\n"
         "`build/flotillad --help-markdown` prints this page.\n");
     for (size_t i = 0; i < config_row_count(); i++) {
         const struct config_row *row = config_row_at(i);

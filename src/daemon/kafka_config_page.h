@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-/* Prints docs/KAFKA_CONFIGS.md from the tables of configs. */
+/* Prints docs/reference/KAFKA_CONFIGS.md from the tables of configs. */
 void kafka_config_page_print(FILE *out);
 
 #endif

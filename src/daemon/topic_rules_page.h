@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * topic_rules_page.h -- prints docs/TOPIC_RULES.md from the tables of cluster/topic_rules.c.
+ * topic_rules_page.h -- prints docs/reference/TOPIC_RULES.md from the tables of
+ * cluster/topic_rules.c.
  *
  * Locality: main thread.
  */

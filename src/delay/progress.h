@@ -9,7 +9,7 @@
  * records.
  *
  * The leader stores the progress as a control batch in the partition itself, which no consumer
- * sees.  docs/design/delay.md gives the reasons.
+ * sees.  docs/internals/design/delay.md gives the reasons.
  *
  * Locality: plain data.
  */

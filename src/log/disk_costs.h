@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * disk_costs.h -- measures whether bandwidth or syncs limit a broker's disk, and derives the
- * settings of the flushes (docs/design/flush.md).
+ * settings of the flushes (docs/internals/design/flush.md).
  *
  * Locality: all shards, without a lock.  A race only blurs a measurement.
  */

@@ -5,7 +5,8 @@
  *
  * The search reads batch heads from the nearest index entry on, in pages that are in memory.  When
  * a page is missing, a work reads it, and the caller calls again.  A work also checks the batches
- * first unless they were checked a short time ago (docs/adr/0008-checksums-of-fetches.md).
+ * first unless they were checked a short time ago
+ * (docs/internals/adr/0008-checksums-of-fetches.md).
  */
 #include "base/assert.h"
 #include "log/cache.h"

@@ -11,7 +11,7 @@
  * leader.  When the connection to the leader's process breaks, the voter is free at once.
  *
  * Refinements keep candidates from getting in each other's way.  Each is a function here;
- * docs/design/consensus.md says what each one gains:
+ * docs/internals/design/consensus.md says what each one gains:
  *
  *   raft_defer_campaign  a voter that supported a candidate campaigns later itself
  *   reserve_pre_votes    a voter grants pre-votes only to the node that it voted for, for a while

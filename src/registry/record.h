@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * record.h -- the records of _schemas, in the JSON of Confluent's registry
- * (docs/design/registry.md).
+ * (docs/internals/design/registry.md).
  *
  * Locality: any; pure.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * window.h -- the unfinished records of one share group in one partition: their owners, locks,
- * delivery counts and back-off (docs/design/queues.md).
+ * delivery counts and back-off (docs/internals/design/queues.md).
  *
  *     new --> ACQUIRED --> finished
  *              ^    | \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * txn.h -- the transactional ids of one partition of __transaction_state: requests and committed
- * records in, records, markers and responses out (docs/design/transactions.md).
+ * records in, records, markers and responses out (docs/internals/design/transactions.md).
  *
  * Every replica stores the committed record of each id.  The leader also has each id's newest
  * state, which runs ahead of the log, and decides requests on it at once.  A response or a marker

@@ -1,4 +1,4 @@
-"""Runs the commands of docs/MOVING_FROM_KAFKA.md against Apache Kafka. The page's host names are all that is replaced."""
+"""Runs the commands of docs/guides/MOVING_FROM_KAFKA.md against Apache Kafka. The page's host names are all that is replaced."""
 import collections
 import contextlib
 import json
@@ -22,7 +22,7 @@ from transactional import Brokers, first_error, succeed
 sys.path.insert(0, str(maven.ROOT / "tests" / "compare"))
 from kafka import SMALL_JVM, Kafka  # noqa: E402
 
-PAGE = (maven.ROOT / "docs" / "MOVING_FROM_KAFKA.md").read_text()
+PAGE = (maven.ROOT / "docs/guides/MOVING_FROM_KAFKA.md").read_text()
 STEPS = ["1. Name both clusters", "2. Copy", "3. Check", "4. Switch"]
 STANDBY = "A standby cluster"
 CODECS = ("gzip", "snappy", "lz4", "zstd")

@@ -3,7 +3,7 @@
 
     FLOTILLA_BUILD=build tests/bench/operations_bench.py [ROW ...] [--systems flotilla kafka kafka-flush]
 
-docs/BENCHMARKS.md has the method. The status is 1 if Flotilla misses a target, or if a row fails one of its checks.
+docs/reference/BENCHMARKS.md has the method. The status is 1 if Flotilla misses a target, or if a row fails one of its checks.
 """
 import argparse
 import pathlib

@@ -56,7 +56,7 @@ def versions_of(one: side.Side) -> dict[int, tuple[int, int]]:
 def compare_versions(both: tuple[side.Side, side.Side]) -> tuple[dict[str, tuple[int, int]], list[Difference]]:
     """Returns the versions that both sides serve, by name, and a difference for each API that the manual has wrong."""
     left, right = versions_of(both[0]), versions_of(both[1])
-    found = [Difference(f"versions: docs/COMPATIBILITY.md is wrong about API {NAMES.get(key, key)}", str(left.get(key)), str(right.get(key)))
+    found = [Difference(f"versions: docs/guides/COMPATIBILITY.md is wrong about API {NAMES.get(key, key)}", str(left.get(key)), str(right.get(key)))
              for key in manual.untrue_keys(left, right)]
     common = {NAMES[key]: (max(left[key][0], right[key][0]), min(left[key][1], right[key][1]))
               for key in left if key in right and key in NAMES}

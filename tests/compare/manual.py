@@ -1,11 +1,11 @@
-"""Holds the tables of APIs in docs/COMPATIBILITY.md against what Flotilla and Apache Kafka advertise."""
+"""Holds the tables of APIs in docs/guides/COMPATIBILITY.md against what Flotilla and Apache Kafka advertise."""
 import pathlib
 import re
 from collections.abc import Iterator
 
 from messages import schema
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "COMPATIBILITY.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/COMPATIBILITY.md"
 PRODUCE = 0  # advertises more versions than it serves
 Versions = dict[int, tuple[int, int]]  # the lowest and the highest, by API key
 

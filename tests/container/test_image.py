@@ -1,4 +1,4 @@
-"""Runs the image with podman, in the ways that README and docs/CONTAINERS.md describe."""
+"""Runs the image with podman, in the ways that README and docs/operating/CONTAINERS.md describe."""
 import json
 import re
 
@@ -25,7 +25,7 @@ def receive(engine, address):
 
 
 def commands_of(section):
-    page = (ROOT / "docs/CONTAINERS.md").read_text().split(f"\n## {section}\n")[1]
+    page = (ROOT / "docs/operating/CONTAINERS.md").read_text().split(f"\n## {section}\n")[1]
     return re.search(r"```sh\n(.*?)```", page, re.S)[1].replace("docker ", "podman ")
 
 

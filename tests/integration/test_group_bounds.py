@@ -17,5 +17,5 @@ def test_the_refusals_name_exactly_the_keys_of_the_manual(make_cluster):
             (answer,) = brokers.ask_port(port, "incremental_alter_configs", 1, validate_only=True, resources=[
                 {**group, "configs": [{"name": config["name"], "value": str(value)}]}])["responses"]
             named.update(re.findall(rf"key (group_[a-z]+_{side}_\w+)", answer["error_message"] or ""))
-    manual = (pathlib.Path(__file__).resolve().parents[2] / "docs" / "CONFIG.md").read_text()
+    manual = (pathlib.Path(__file__).resolve().parents[2] / "docs/reference/CONFIG.md").read_text()
     assert named == set(re.findall(r"`(group_(?:consumer|share|streams)_(?:min|max)_(?!size)\w+)`", manual))

@@ -17,7 +17,7 @@ from shell import Shell
 from slow_link import SlowLink
 from transactional import Producer, succeed
 
-# As docs/MOVING_FROM_KAFKA.md lists them.
+# As docs/guides/MOVING_FROM_KAFKA.md lists them.
 RIGHTS = {"old": ["read,describe-configs --topic '*'", "describe --group '*' --cluster"],
           "new": ["alter --cluster", "create,read,write,alter,alter-configs --topic '*'", "read --group '*'"]}
 

@@ -41,7 +41,7 @@ def promtool(*arguments, stdin=None):
 def test_each_alert_has_a_case_and_a_remedy():
     alerts = re.findall(r"- alert: (\w+)", RULES)
     assert alerts == re.findall(r"- alertname: (\w+)", (CONTRIB / "alerts_test.yaml").read_text())
-    assert alerts == re.findall(r"^\| `(Flotilla\w+)`", (ROOT / "docs" / "MONITORING.md").read_text(), re.MULTILINE)
+    assert alerts == re.findall(r"^\| `(Flotilla\w+)`", (ROOT / "docs/operating/MONITORING.md").read_text(), re.MULTILINE)
     status, output = promtool("test", "rules", CONTRIB / "alerts_test.yaml")
     assert status == 0, output
 
@@ -137,7 +137,7 @@ def test_every_query_parses_and_names_series_that_exist(prometheus):
 
 
 def test_the_manuals_query_for_an_autoscaler_asks_for_a_first_worker(prometheus):
-    (query,) = re.findall(r"```promql\n(.*?)```", (ROOT / "docs" / "MONITORING.md").read_text(), re.DOTALL)
+    (query,) = re.findall(r"```promql\n(.*?)```", (ROOT / "docs/operating/MONITORING.md").read_text(), re.DOTALL)
     wait_for(lambda: prometheus.labels(f"{query} == 1"), "one worker")
 
 

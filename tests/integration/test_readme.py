@@ -16,7 +16,7 @@ def commands():
     """README's block for the second terminal, then every block of TOOL.md that needs no secured cluster."""
     readme = (ROOT / "README.md").read_text().split("In a second terminal", 1)[1]
     blocks = re.findall(r"```sh\n(.*?)```", readme, re.S)[:1]
-    page = (ROOT / "docs" / "TOOL.md").read_text().split("\n## Secured clusters\n")[0]
+    page = (ROOT / "docs/guides/TOOL.md").read_text().split("\n## Secured clusters\n")[0]
     blocks += re.findall(r"```sh\n(.*?)```", page, re.S)
     return [line for line in "".join(blocks).splitlines() if line and not line.startswith("#")]
 
@@ -65,7 +65,7 @@ def test_the_commands_work_as_they_stand(make_cluster, tmp_path):
 
 def test_the_commands_of_the_page_on_queues_work_as_they_stand(make_cluster, tmp_path):
     terminal = Terminal(make_cluster(size=1, offsets_topic_partitions=1, share_topic_partitions=1).start(), tmp_path)
-    block = re.search(r"```sh\n(.*?)```", (ROOT / "docs" / "QUEUES.md").read_text(), re.S)[1]
+    block = re.search(r"```sh\n(.*?)```", (ROOT / "docs/guides/QUEUES.md").read_text(), re.S)[1]
     said = [terminal.run(command) for command in block.splitlines()]
     assert said[4:6] == ["resize 1\n", "resize 2\n"]
 

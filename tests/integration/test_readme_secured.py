@@ -111,7 +111,7 @@ def test_a_secured_cluster_in_five_minutes(open_terminal, tmp_path):
     assert "wants authentication" in operator.run(f"! {stranger} topic list")
     assert "wants authentication" in operator.run(f"! {stranger} cluster status")
 
-    for block in blocks_of("docs/TOOL.md", "Secured clusters"):
+    for block in blocks_of("docs/guides/TOOL.md", "Secured clusters"):
         operator.run(block)
 
     for broker in brokers.values():
@@ -124,7 +124,7 @@ def test_a_secured_cluster_in_five_minutes(open_terminal, tmp_path):
 @pytest.mark.slow
 def test_the_procedures_of_the_manual_on_its_secured_cluster(open_terminal, tmp_path):
     """Each machine has its /etc and /var below a directory of the test, and neither systemd nor a user flotilla."""
-    def manual(heading, page="OPERATING"):
+    def manual(heading, page="operating/OPERATING"):
         return blocks_of(f"docs/{page}.md", heading)
 
     def on_machine(number, text):
@@ -147,7 +147,7 @@ def test_the_procedures_of_the_manual_on_its_secured_cluster(open_terminal, tmp_
     wait_until_ready(operator, brokers)
     operator.run(f"{look}\nflotilla topic create orders --partitions 4; echo kept | flotilla produce orders")
 
-    back_up = manual("Back up and restore a topic", "TOOL")[0].replace("-p 3", "-p 4")
+    back_up = manual("Back up and restore a topic", "guides/TOOL")[0].replace("-p 3", "-p 4")
     assert "\nkept\n" in operator.run(back_up + "flotilla consume restored --exit")
 
     operator.run(manual("Certificates")[0] + on_machine(1, install))
@@ -160,13 +160,13 @@ def test_the_procedures_of_the_manual_on_its_secured_cluster(open_terminal, tmp_
     assert "broker 4: added, 6 replicas moved" in operator.run(add)
     assert "broker 4: left" in operator.run(manual("Remove a broker")[0])
     assert added.shell.wait(PATIENCE_SECONDS) == 0
-    operator.run(manual("Move replicas by hand")[0] + manual("Disk full", "EMERGENCIES")[0])
+    operator.run(manual("Move replicas by hand")[0] + manual("Disk full", "operating/EMERGENCIES")[0])
 
     for broker in brokers.values():
         broker.close()
     survivor = start(1)
     wait_until_ready(operator, {1: survivor}, "healthz")
-    status, recover = manual("Majority lost", "EMERGENCIES")
+    status, recover = manual("Majority lost", "operating/EMERGENCIES")
     assert "flotilla cluster recover" in operator.run(status)
     operator.run(on_machine(1, recover).replace("--lost 2,3", "--lost 2,3,4 --yes"))
     wait_until_ready(operator, {1: survivor})

@@ -252,7 +252,7 @@ def test_a_group_commits_nothing_that_the_registry_has_left_unread(sh):
 
 
 def test_the_commands_of_the_manual(sh):
-    section = (ROOT / "docs" / "SCHEMAS.md").read_text().split("\n## Use the tool\n")[1].split("\n## ")[0]
+    section = (ROOT / "docs/guides/SCHEMAS.md").read_text().split("\n## Use the tool\n")[1].split("\n## ")[0]
     output = sh("".join(re.findall(r"```sh\n(.*?)```", section, re.S)))
     assert '{"item":"pear","count":3}' in output
 

@@ -1,4 +1,4 @@
-"""Writes docs/compatibility-matrix.md from the results of the clients' runs."""
+"""Writes docs/reference/compatibility-matrix.md from the results of the clients' runs."""
 import re
 
 import checks

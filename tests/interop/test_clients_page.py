@@ -1,4 +1,4 @@
-"""Runs the programs and commands of docs/CLIENTS.md word for word, with only the broker's address replaced.  The
+"""Runs the programs and commands of docs/guides/CLIENTS.md word for word, with only the broker's address replaced.  The
 commands fetch each client from its registry."""
 import pathlib
 import re
@@ -14,7 +14,7 @@ from cluster import Cluster, wait_for  # noqa: E402
 from secured import ADMIN, secure  # noqa: E402
 from shell import Shell  # noqa: E402
 
-PAGE = (ROOT / "docs" / "CLIENTS.md").read_text()
+PAGE = (ROOT / "docs/guides/CLIENTS.md").read_text()
 LANGUAGES = {"Java": "mvn", "Go": "go", "Python": "python3"}  # in the order of the page's table
 
 

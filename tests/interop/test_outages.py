@@ -1,4 +1,4 @@
-"""Java, librdkafka and franz-go go on when a broker is cut off or its host vanishes, as docs/ZONES.md says.
+"""Java, librdkafka and franz-go go on when a broker is cut off or its host vanishes, as docs/operating/ZONES.md says.
 `pytest -s` prints the pauses; the logs of brokers and clients stay in pytest's temporary directory."""
 import pathlib
 import re
@@ -16,7 +16,7 @@ import outage  # noqa: E402
 
 # The rows of the page's table: library, setting, the only role that has the setting or "", default, recommended value.
 SETTINGS = re.findall(r"^\| (\S+) \| `(\S+)`(?: of a (\w+))?[^|]*\| ([^|]+) \| ([^|]+) \|$",
-                      (ROOT / "docs" / "ZONES.md").read_text(), re.MULTILINE)
+                      (ROOT / "docs/operating/ZONES.md").read_text(), re.MULTILINE)
 CUT_OFF_SECONDS = 30
 VANISHED_SECONDS = 30
 VANISHED_WITH_DEFAULTS_SECONDS = 120

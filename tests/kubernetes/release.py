@@ -1,4 +1,4 @@
-"""An installed chart, the commands of docs/KUBERNETES.md for it, and a client in a pod of its own."""
+"""An installed chart, the commands of docs/operating/KUBERNETES.md for it, and a client in a pod of its own."""
 import contextlib
 import json
 import re
@@ -10,7 +10,7 @@ from cluster import PATIENCE_SECONDS, wait_for
 from control_plane import ROOT
 from engine import IMAGE
 
-PAGE = (ROOT / "docs" / "KUBERNETES.md").read_text()
+PAGE = (ROOT / "docs/operating/KUBERNETES.md").read_text()
 
 
 def blocks(heading):

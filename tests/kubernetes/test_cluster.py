@@ -1,4 +1,4 @@
-"""Runs the commands of docs/KUBERNETES.md.  The tests of the secured release share it, and leave it whole."""
+"""Runs the commands of docs/operating/KUBERNETES.md.  The tests of the secured release share it, and leave it whole."""
 import socket
 import ssl
 import urllib.error

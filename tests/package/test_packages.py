@@ -127,7 +127,7 @@ def test_systemd_does_not_restart_a_broker_that_refuses_or_gives_up(server):
 
 
 def test_the_tarball_installs_as_the_docs_say(server):
-    section = (ROOT / "docs/INSTALL.md").read_text().split("## Tarball")[1]
+    section = (ROOT / "docs/operating/INSTALL.md").read_text().split("## Tarball")[1]
     commands = section.split("```sh\n")[1].split("```")[0]
     server.run(f"cd /from_git\n{commands}", is_online=True)
     send_messages(server)

@@ -21,7 +21,7 @@ class CheckLayers(unittest.TestCase):
         directory = tempfile.TemporaryDirectory()
         self.addCleanup(directory.cleanup)
         self.root = pathlib.Path(directory.name)
-        self.write("docs/ARCHITECTURE.md", LAYERS)
+        self.write("docs/internals/ARCHITECTURE.md", LAYERS)
         self.write("src/base/list.h", "")
         self.write("src/broker/controller/controller.h", '#include "base/list.h"\n')
         self.write("src/broker/controller/applier.h", PRIVATE_HEAD)

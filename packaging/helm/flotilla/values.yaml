@@ -1,4 +1,4 @@
-# docs/KUBERNETES.md explains how to install, grow, shrink and upgrade a cluster.
+# docs/operating/KUBERNETES.md explains how to install, grow, shrink and upgrade a cluster.
 
 # The image of `make image`, in a registry that the nodes reach: registry.example.com/flotilla:1.2.0. Required.
 image: ""
@@ -30,7 +30,7 @@ sasl: [SCRAM-SHA-512, SCRAM-SHA-256]
 # Serves the schema registry at port 8081 of the Service, with the TLS and logins of clients.
 schemaRegistry: false
 
-# Keys of the broker's config file (docs/CONFIG.md). They win over these defaults of the chart:
+# Keys of the broker's config file (docs/reference/CONFIG.md). They win over these defaults of the chart:
 #   cluster_name: NAMESPACE.NAME; it cannot change later
 #   default_replication_factor: 3, or replicas if that is less
 #   peer_allow: every address, because pods get new ones

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fault_events.h -- the pages of fault injection that cause a real event, and respond when it has
- * happened (docs/TESTING_WITH_FLOTILLA.md).
+ * happened (docs/guides/TESTING_WITH_FLOTILLA.md).
  *
  * Locality: a worker of the admin port.
  */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * faults.h -- the pages that add, list and remove the rules of fault injection, and advance the
- * clock of ages (docs/TESTING_WITH_FLOTILLA.md).  A change is answered when all shards have it.
+ * clock of ages (docs/guides/TESTING_WITH_FLOTILLA.md).  A change is answered when all shards have
+ * it.
  *
  * Locality: the worker for faults, which owns the broker's fault_rules and age_lead_ms.
  */

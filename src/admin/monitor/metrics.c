@@ -956,7 +956,9 @@ void metrics_print_markdown(FILE *out)
     fprintf(out, "# Metrics\n\n"
                  "Made by `build/flotillad --help-metrics-markdown` from the table of metrics.\n\n"
                  "Every broker serves these metrics as Prometheus text at `/metrics` on its "
-                 "[admin port](security/admin-port.md).\n[Monitoring](MONITORING.md) says "
+                 "[admin "
+                 "port](../operating/security/admin-port.md).\n[Monitoring](../operating/"
+                 "MONITORING.md) says "
                  "which of them call "
                  "for an alert.\n\n"
                  "| metric | type | labels | meaning |\n|---|---|---|---|\n");

@@ -20,7 +20,7 @@
 char *metrics_format(struct broker *broker, const struct admin_stats *admin,
                      struct observer *observer, const struct client *http_client, size_t *length);
 
-/* Prints docs/METRICS.md: all metrics with their types, labels and meanings. */
+/* Prints docs/reference/METRICS.md: all metrics with their types, labels and meanings. */
 void metrics_print_markdown(FILE *out);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * view_json.h -- the JSON documents of a cluster view, which docs/MONITORING.md describes.
+ * view_json.h -- the JSON documents of a cluster view, which docs/operating/MONITORING.md
+ * describes.
  *
  * Does no I/O.  Locality: the owner of the view.
  */

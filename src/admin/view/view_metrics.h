@@ -19,7 +19,7 @@
 
 /* filtered NULL: the broker has no view now. */
 void view_metrics_print(FILE *out, const struct filtered_view *filtered);
-/* Prints the rows for docs/METRICS.md. */
+/* Prints the rows for docs/reference/METRICS.md. */
 void view_metrics_print_markdown(FILE *out);
 
 #endif

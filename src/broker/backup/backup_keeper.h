@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * backup_keeper.h -- makes and deletes back-ups on the controller leader, on request and by the
- * schedule (docs/design/backup.md).
+ * schedule (docs/internals/design/backup.md).
  *
  * The keeper does one job at a time, and stores nothing: the archive alone says which back-ups
  * exist.  A sweep follows every back-up, and a new leader begins with one.  A failing sweep never

@@ -16,7 +16,7 @@
  * round that all have answered, confirmed for the same copies in a later round, held at the moment
  * when the later round began.  A response proves nothing if it is missing, comes from another copy,
  * or names another term or another version of the partition's replicas than the leader's
- * (docs/design/compaction.md).
+ * (docs/internals/design/compaction.md).
  *
  * Not here: finding and asking the holders (tombstone_rounds.h).
  *

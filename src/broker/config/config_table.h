@@ -3,8 +3,8 @@
  * config_table.h -- the broker's config keys: one row each with name, type, unit, default, range
  * and meaning.
  *
- * The parser of config files and flags (src/daemon), --help, docs/CONFIG.md and DescribeConfigs
- * read this table.  broker/config/config.h declares the struct that the keys fill.
+ * The parser of config files and flags (src/daemon), --help, docs/reference/CONFIG.md and
+ * DescribeConfigs read this table.  broker/config/config.h declares the struct that the keys fill.
  *
  * Locality: main thread while filling; the table itself is constant.
  */

@@ -8,7 +8,7 @@
  * out of a forwarded request; handlers treat all three alike.
  *
  * A request has one budget of memory, for its decoded body, its work on all shards and its
- * response.  The budgets of all clients draw on one pool (docs/security/limits.md).
+ * response.  The budgets of all clients draw on one pool (docs/operating/security/limits.md).
  *
  * Locality: the shard of the connection that received the request.
  */

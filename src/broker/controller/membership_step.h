@@ -36,8 +36,8 @@ bool member_has_lost_vote(const struct cluster_metadata *metadata,
                           const struct replica_group *group, uint32_t broker_id);
 
 /* Computes the next membership: the present members, with this role for this one broker.  version
- * numbers the decision that the membership follows (docs/design/reassignment.md).  Returns false
- * when no voter would be left, or when the group is full. */
+ * numbers the decision that the membership follows (docs/internals/design/reassignment.md). Returns
+ * false when no voter would be left, or when the group is full. */
 bool membership_step(const struct replica_group_view *view, uint32_t broker_id,
                      enum member_role role, uint32_t version, struct raft_membership *members);
 

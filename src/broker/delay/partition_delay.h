@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * partition_delay.h -- the state of a delay topic's partition.  docs/design/delay.md explains the
- * whole.
+ * partition_delay.h -- the state of a delay topic's partition.  docs/internals/design/delay.md
+ * explains the whole.
  *
  * Locality: the shard of the partition.
  *

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fault_rule.h -- the rules of fault injection, and the lists in which shards hold them
- * (docs/TESTING_WITH_FLOTILLA.md).
+ * (docs/guides/TESTING_WITH_FLOTILLA.md).
  *
  * Locality: any thread.  A list never changes, and a rule only in its atomic fields.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * partition_mirror.h -- a partition of a mirror topic: takes the batches of another cluster at
- * their own offsets, and no others until it is promoted (docs/design/mirror.md).
+ * their own offsets, and no others until it is promoted (docs/internals/design/mirror.md).
  *
  * Phases: NONE -> COPYING -> PROMOTING -> NONE.  A note in the log begins each of them, so a leader
  * whose metadata is behind still knows what its log may take.

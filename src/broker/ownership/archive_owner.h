@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * archive_owner.h -- finds out whether this cluster owns its archive (docs/design/archive.md).
+ * archive_owner.h -- finds out whether this cluster owns its archive
+ * (docs/internals/design/archive.md).
  *
  * Every broker lists the archive's markers each retention_check_ms.  The controller leader also
  * renews the claim, so that every copy of the cluster falls behind.

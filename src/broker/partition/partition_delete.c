@@ -2,10 +2,10 @@
  *
  * partition_delete.c -- deletes records: moves the start of a partition's log on all its replicas.
  *
- * The move is an entry of the partition's Raft log without an offset (docs/adr/0009).  The request
- * is answered when the entry is committed and this leader's own start has moved.  Every later
- * leader has the entry in its log before it serves.  A second request for the same move waits for
- * the first entry.
+ * The move is an entry of the partition's Raft log without an offset (docs/internals/adr/0009). The
+ * request is answered when the entry is committed and this leader's own start has moved.  Every
+ * later leader has the entry in its log before it serves.  A second request for the same move waits
+ * for the first entry.
  *
  * Locality: the shard of the partitions.
  */

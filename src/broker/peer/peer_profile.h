@@ -4,7 +4,7 @@
  * supports.
  *
  * Every connection between brokers learns the profile of the called broker in its hello.  The
- * caller then sends only versions that the profile lists (docs/design/formats.md).
+ * caller then sends only versions that the profile lists (docs/internals/design/formats.md).
  *
  * Locality: plain data.
  */

@@ -2,9 +2,9 @@
  *
  * broker_hooks.h -- the calls from lower folders of src/broker into higher ones.
  *
- * Includes go down only (docs/ARCHITECTURE.md), so a connection cannot name the request table, nor
- * a link to another broker the leader feed.  They call these functions, and broker.c sets which
- * function each call reaches.
+ * Includes go down only (docs/internals/ARCHITECTURE.md), so a connection cannot name the request
+ * table, nor a link to another broker the leader feed.  They call these functions, and broker.c
+ * sets which function each call reaches.
  *
  * Locality: constant; each function runs on the shard that calls it.
  */

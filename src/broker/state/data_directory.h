@@ -13,7 +13,7 @@
  *
  * A directory whose `meta` or `commit-checkpoint` is lost cannot prove that its replicas are whole.
  * It gets a new id as well, and its replicas keep their data but are in doubt
- * (docs/design/loss.md).
+ * (docs/internals/design/loss.md).
  *
  * Locality: the main thread before the shards run.  The setters block: call them where blocking is
  * allowed, one at a time.
@@ -32,8 +32,8 @@
 #define DATA_DIRECTORY_NO_LIMIT UINT64_MAX
 #define DATA_DIRECTORY_FOUNDERS_MAX 7
 
-/* The formats of a whole directory (docs/design/formats.md).  Each has the number of the feature
- * level that brings it. */
+/* The formats of a whole directory (docs/internals/design/formats.md).  Each has the number of the
+ * feature level that brings it. */
 #define DATA_FORMAT_FIRST 1
 #define DATA_FORMAT_WRITE_AHEAD 2
 #define DATA_FORMAT_LOSS_DETECTION 3   /* `commit-checkpoint` must exist */

@@ -3,7 +3,7 @@
  * fitness.h -- the verdict on whether a broker can serve clients, with its reason.
  *
  * Each broker judges itself and tells the others with PeerPing.  Placement, elections, transfers of
- * leadership and health all follow this verdict (docs/design/fitness.md).
+ * leadership and health all follow this verdict (docs/internals/design/fitness.md).
  *
  * Locality: any; plain data.
  */

@@ -5,7 +5,7 @@
  *
  * A running broker raises the generation of its data directory every few seconds, and tells the
  * others.  A directory with a lower generation than another broker has heard of is an older copy
- * (docs/design/loss.md).
+ * (docs/internals/design/loss.md).
  *
  * Locality: plain data.  Each shard has a table, and fills it from its own pings.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * tier_feature.h -- tiered storage on every replica: the applied list of objects, and the hold on
- * records that are not archived yet (docs/design/archive.md).
+ * records that are not archived yet (docs/internals/design/archive.md).
  *
  * Locality: the shard of the partition.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * tier_leader.h -- the work of a tiered partition's leader: it uploads the log, moves the start
- * by retention, and deletes the objects that do not count (docs/design/archive.md).
+ * by retention, and deletes the objects that do not count (docs/internals/design/archive.md).
  *
  * Locality: the shard of the partition.
  */

@@ -5,7 +5,7 @@
  * The mirror works in rounds, and stores nothing: each round learns from both clusters what is to
  * do.  A partition that fails sits out the rest of its round.  A round reads the kinds of state in
  * the order that cluster/state_kind_table.h demands, and writes them in the opposite one
- * (docs/design/mirror.md#the-tool).
+ * (docs/internals/design/mirror.md#the-tool).
  *
  * Locality: main thread; blocks.
  */
@@ -206,7 +206,7 @@ int mirror_promote(struct mirror *mirror, int64_t wait_ms,
 /* Returns {topics, state}: the things that a run would copy, and those that would stay behind. */
 json_t *mirror_preview(struct mirror *mirror);
 
-/* ---- Origins (docs/design/mirror.md#origins) ---- */
+/* ---- Origins (docs/internals/design/mirror.md#origins) ---- */
 
 /* Asks for the feature level, and leaves *are_kept alone without one.  Returns false with the
  * client's error. */

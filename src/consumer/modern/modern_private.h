@@ -2,7 +2,7 @@
  *
  * modern_private.h -- the internals of a modern group, for the files of this module.
  *
- * docs/design/groups.md explains the epochs, the journal and the migration.
+ * docs/internals/design/groups.md explains the epochs, the journal and the migration.
  *
  * Invariants: a partition stands in assigned or revoking of at most one member, and owners names
  * that member.  The consumer_group around a modern group has no members of its own.  Its state is

@@ -3,7 +3,7 @@
  * streams.h -- groups of Kafka Streams (KIP-1071), in which the coordinator assigns tasks.
  *
  * A streams group is a modern group (modern.h) whose members share a topology, and own tasks in
- * place of partitions.  docs/design/groups.md describes the rest.
+ * place of partitions.  docs/internals/design/groups.md describes the rest.
  *
  * Locality: the shard of the partition.
  */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * wal.h -- the write-ahead stream of a shard: one sync in place of many (docs/design/wal.md).
+ * wal.h -- the write-ahead stream of a shard: one sync in place of many
+ * (docs/internals/design/wal.md).
  *
  * A flush writes the files of the logs as it would without the stream.  It then writes the small
  * appends once more, as one WAL record, and syncs the record in place of their files.  A write-back

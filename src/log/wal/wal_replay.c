@@ -40,10 +40,11 @@ struct target {
 static int damaged(struct wal_replay *replay, const char *path, uint32_t position,
                    const char *problem)
 {
-    snprintf(replay->error, replay->error_size,
-             "the write-ahead stream is damaged: %s: position %" PRIu32
-             ": %s; delete nothing before you have read \"Files lost\" in docs/EMERGENCIES.md",
-             path, position, problem);
+    snprintf(
+        replay->error, replay->error_size,
+        "the write-ahead stream is damaged: %s: position %" PRIu32
+        ": %s; delete nothing before you have read \"Files lost\" in docs/operating/EMERGENCIES.md",
+        path, position, problem);
     return -EBADMSG;
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * check_compacted.c -- compares replicas of a partition that may be compacted, when the cluster is
- * at rest.  docs/design/compaction.md promises these rules, whatever each replica has compacted:
+ * at rest.  docs/internals/design/compaction.md promises these rules, whatever each replica has
+ * compacted:
  *
  * - compacted-term: an offset has the same term on all replicas.
  * - compacted-record: a record that two replicas hold is the same, byte for byte.

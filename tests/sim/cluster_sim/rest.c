@@ -183,7 +183,7 @@ static bool votes_on_controllers(struct cluster_sim *sim, uint32_t host)
     return votes;
 }
 
-/* docs/design/membership.md gives the reason */
+/* docs/internals/design/membership.md gives the reason */
 static uint32_t voters_of(uint32_t brokers)
 {
     return brokers >= 5 ? 5 : brokers == 4 ? 3 : brokers;

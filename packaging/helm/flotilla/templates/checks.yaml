@@ -7,7 +7,7 @@
   {{- if and $.Values.insecure $secret }}
     {{- fail (printf "insecure=true turns TLS and logins off, but secrets.%s is set; remove one of them" $key) }}
   {{- else if not (or $.Values.insecure $secret) }}
-    {{- fail (printf "set secrets.%s to the name of a Secret (docs/KUBERNETES.md), or insecure=true for a trial" $key) }}
+    {{- fail (printf "set secrets.%s to the name of a Secret (docs/operating/KUBERNETES.md), or insecure=true for a trial" $key) }}
   {{- end }}
 {{- end }}
 {{- range $key := list "broker_id" "controllers" "data_directory" "listeners" "kafka_listener" "kafka_advertised"

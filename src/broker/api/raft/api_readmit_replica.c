@@ -5,8 +5,8 @@
  *
  * The leader makes the replica a learner, and a voter when it has caught up.  A replica that lost
  * its disk may still be a voter, and may have forgotten a vote.  The leader removes it first, so
- * that the forgotten vote cannot count (docs/design/consensus.md).  Each request leads to at most
- * one change; the broker asks again for the next one (readmission.h).
+ * that the forgotten vote cannot count (docs/internals/design/consensus.md).  Each request leads to
+ * at most one change; the broker asks again for the next one (readmission.h).
  *
  * Locality: shard 0; the change on the shard of the group.
  */
