@@ -28,23 +28,20 @@ static void print_topic_rows(FILE *out)
 
 static void print_keys(FILE *out)
 {
-    fprintf(out, "| broker config | key of the config file | a change takes effect | meaning |\n"
-                 "|---|---|---|---|\n");
+    fprintf(out, "| broker config | key of the config file | a change takes effect |\n"
+                 "|---|---|---|\n");
     for (size_t i = 0; i < config_row_count(); i++) {
         const struct config_row *row = config_row_at(i);
         if (row->kafka_name[0] != '\0') {
             bool is_dynamic = dynamic_config_find(row->kafka_name, strlen(row->kafka_name)) != NULL;
-            fprintf(out, "| `%s` | `%s` | %s | %s |\n", row->kafka_name, row->name,
-                    is_dynamic ? "while brokers run" : "after a restart", row->text);
+            fprintf(out, "| `%s` | `%s` | %s |\n", row->kafka_name, row->name,
+                    is_dynamic ? "while brokers run" : "after a restart");
         }
     }
     for (size_t i = 0; i < kafka_config_row_count(); i++) {
         const struct kafka_config_row *row = kafka_config_row(i);
         if (row->reason == KAFKA_CONFIG_ALIAS) {
-            fprintf(out, "| `%s` | `%s` | after a restart | Another name of `%s`. |\n", row->name,
-                    row->key, config_row_find(row->key)->kafka_name);
-        } else if (row->reason == KAFKA_CONFIG_DERIVED) {
-            fprintf(out, "| `%s` | | after a restart | %s |\n", row->name, kafka_config_text(row));
+            fprintf(out, "| `%s` | `%s` | after a restart |\n", row->name, row->key);
         }
     }
 }
@@ -66,6 +63,22 @@ static void print_name(FILE *out, const char *name, size_t *width)
     *width += length;
 }
 
+static void print_names_with_reason(FILE *out, enum kafka_config_reason reason)
+{
+    size_t width = 0;
+    for (size_t i = 0; i < kafka_config_row_count(); i++) {
+        const struct kafka_config_row *row = kafka_config_row(i);
+        if (row->reason != reason) {
+            continue;
+        }
+        if (width == 0) {
+            fprintf(out, "\n**%s**\n", kafka_config_text(row));
+        }
+        print_name(out, row->name, &width);
+    }
+    fputs(width > 0 ? "\n" : "", out);
+}
+
 static void print_names_without_effect(FILE *out)
 {
     size_t width = 0;
@@ -75,15 +88,10 @@ static void print_names_without_effect(FILE *out)
             print_name(out, topic_config_row(i)->name, &width);
         }
     }
-    width = 0;
-    fprintf(out, "\n\nBrokers report these broker configs and refuse to change them:\n");
-    for (size_t i = 0; i < kafka_config_row_count(); i++) {
-        enum kafka_config_reason reason = kafka_config_row(i)->reason;
-        if (reason != KAFKA_CONFIG_ALIAS && reason != KAFKA_CONFIG_DERIVED) {
-            print_name(out, kafka_config_row(i)->name, &width);
-        }
+    fprintf(out, "\n\nBrokers report the following broker configs and refuse to change them.\n");
+    for (enum kafka_config_reason reason = 0; reason <= KAFKA_CONFIG_FIXED; reason++) {
+        print_names_with_reason(out, reason);
     }
-    fprintf(out, "\n");
 }
 
 void kafka_config_page_print(FILE *out)
@@ -100,10 +108,11 @@ void kafka_config_page_print(FILE *out)
             "in the config file, the default.\n\n");
     print_topic_rows(out);
     fprintf(out, "\n## Broker configs\n\n"
-                 "The broker configs of the table above can change while brokers run, too.\n\n");
+                 "The broker configs of the table above can change while brokers run, too. "
+                 "[Configuration](CONFIG.md) explains each key.\n\n");
     print_keys(out);
+    print_names_with_reason(out, KAFKA_CONFIG_DERIVED);
     fprintf(out, "\n## Configs without effect\n\n"
-                 "Tools for Kafka look for these names, so Flotilla knows them. The documentation "
-                 "in the answer to\nDescribeConfigs says for each why it has no effect.\n\n");
+                 "Tools for Kafka look for these names, so Flotilla knows them.\n\n");
     print_names_without_effect(out);
 }

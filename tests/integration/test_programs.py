@@ -72,14 +72,12 @@ def test_wrong_flags(arguments, wanted):
 
 
 def test_the_config_page_is_up_to_date():
-    page = (BUILD.parent / "docs/reference/CONFIG.md")
-    if not page.exists():
-        page = __import__("pathlib").Path(__file__).parents[2] / "docs/reference/CONFIG.md"
+    page = pathlib.Path(__file__).parents[2] / "docs/reference/CONFIG.md"
     assert page.read_text() == flotillad("--help-markdown").stdout
 
 
 def test_the_page_of_kafkas_configs_is_up_to_date():
-    page = __import__("pathlib").Path(__file__).parents[2] / "docs/reference/KAFKA_CONFIGS.md"
+    page = pathlib.Path(__file__).parents[2] / "docs/reference/KAFKA_CONFIGS.md"
     assert page.read_text() == flotillad("--help-kafka-markdown").stdout
     assert page.with_name("TOPIC_RULES.md").read_text() == flotillad("--help-rules-markdown").stdout
 

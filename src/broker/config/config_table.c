@@ -52,8 +52,10 @@ static const struct config_row rows[] = {
          "Lowest level of log lines that the broker writes: debug, info, warn or error."),
 
     LIST("listeners", LISTENER, listeners, listener_count, "", "listeners",
-         "Named listeners (security/listeners.md). The next six keys give the listener of each "
-         "purpose that this list lacks. As a flag: '[{name: a, address: \"127.0.0.1:9093\"}]'."),
+         "Named listeners (docs/operating/security/listeners.md). For a purpose that this list "
+         "lacks, "
+         "kafka_listener, peer_listener, admin_listener or registry_listener applies. As a flag: "
+         "'[{name: a, address: \"127.0.0.1:9093\"}]'."),
     ADDRESS("kafka_listener", kafka_host, kafka_port, "127.0.0.1:9092", "",
             "Address on which the broker listens for Kafka clients."),
     ADVERTISED("kafka_advertised", advertised_host, advertised_port, "", "advertised.listeners",
@@ -71,7 +73,8 @@ static const struct config_row rows[] = {
     ADDRESS("admin_listener", admin_host, admin_port, "127.0.0.1:9644", "",
             "Address of the HTTP server with /metrics, /healthz and /readyz. Port 0: no server."),
     ADDRESS("registry_listener", registry_host, registry_port, "", "",
-            "Address of the schema registry's REST API (SCHEMAS.md), such as 127.0.0.1:8081. Empty "
+            "Address of the schema registry's REST API (docs/guides/SCHEMAS.md), such as "
+            "127.0.0.1:8081. Empty "
             "or port 0: no registry."),
 
     BOOLEAN("allow_insecure", allow_insecure, "false", "",
@@ -101,10 +104,11 @@ static const struct config_row rows[] = {
     PATH("first_admin_password_file", first_admin_password_file, "", "",
          "File with the first password of first_admin."),
     PATH("admin_tokens_file", admin_tokens_file, "", "",
-         "File with bearer tokens for the admin port (security/admin-port.md)."),
+         "File with bearer tokens for the admin port (docs/operating/security/admin-port.md)."),
     LIST("admin_host_names", TEXT, admin_host_names, admin_host_name_count, "", "",
          "Further host names, without a port, under which an admin port or a schema registry "
-         "without a login answers, such as that of a proxy (security/admin-port.md)."),
+         "without a login answers, such as that of a proxy "
+         "(docs/operating/security/admin-port.md)."),
     BOOLEAN("console_open_messages", console_open_messages, "false", "",
             "Lets the console show messages to other machines without a login, if clients need "
             "none either."),
@@ -113,7 +117,7 @@ static const struct config_row rows[] = {
             "need no login either. For trials; --dev turns it on."),
     BOOLEAN("fault_injection", fault_injection, "false", "",
             "Lets callers of the admin port make requests fail and data expire. Only for tests "
-            "(TESTING_WITH_FLOTILLA.md)."),
+            "(docs/guides/TESTING_WITH_FLOTILLA.md)."),
     UINT("authentication_timeout_ms", authentication_timeout_ms, "10000", 100, INT32_MAX, "",
          "Time that a new connection has for SASL. Its TLS handshake has as long, but at most five "
          "seconds."),
@@ -136,7 +140,8 @@ static const struct config_row rows[] = {
     UINT("oauth_clock_skew_ms", oauth_clock_skew_ms, "30000", 0, 3600000, "",
          "Time by which the clocks of issuer and broker may differ."),
     WORD("sandbox", sandbox, sandboxes, "basic", "",
-         "Privileges that the process gives up (security/sandbox.md). basic: no new privileges, no "
+         "Privileges that the process gives up (docs/operating/security/sandbox.md). basic: no new "
+         "privileges, no "
          "programs started, no core dumps of secrets. strict: also only the configured files and "
          "known system calls."),
     TEXT("run_as", run_as, "", "",
@@ -201,7 +206,7 @@ static const struct config_row rows[] = {
          "Replicas of each partition of a new topic when the request names no number."),
     LIST("topic_defaults", TEXT, topic_default_texts, topic_default_text_count, "", "",
          "Topic configs for topics that do not set them, as name=value: retention.ms=86400000, ... "
-         "(see KAFKA_CONFIGS.md)."),
+         "(docs/reference/KAFKA_CONFIGS.md)."),
     BOOLEAN("check_compressed_batches", check_compressed_batches, "true", "",
             "Makes the leader unpack compressed batches and refuse those that consumers could not "
             "read. false saves this work."),
@@ -426,7 +431,7 @@ static const struct config_row rows[] = {
     UINT("dead_broker_ms", dead_broker_ms, "1800000", 1000, INT32_MAX, "",
          "Time after which a broker that is down counts as dead. Another broker then takes its "
          "vote in the controller group, and a "
-         "balance its replicas, as far as racks allow (design/balance.md)."),
+         "balance its replicas, as far as racks allow (docs/internals/design/balance.md)."),
     TEXT("preferred_leader_rack", preferred_leader_rack, "", "",
          "Rack in which new partitions and a balance put the preferred leaders."),
     UINT("catch_up_bytes_per_second", catch_up_bytes_per_second, "104857600", 0, INT64_MAX,
@@ -434,7 +439,7 @@ static const struct config_row rows[] = {
          "Highest rate at which this broker fills new replicas on other brokers. 0: no limit."),
 
     TEXT("archive_url", archive_url, "", "",
-         "Place of back-ups and tiered storage (ARCHIVE.md): file:///whole/path or "
+         "Place of back-ups and tiered storage (docs/operating/ARCHIVE.md): file:///whole/path or "
          "s3://bucket/prefix. Set the same value on every broker. Empty: no archive."),
     TEXT("archive_endpoint", archive_endpoint, "", "",
          "S3 server of the bucket, as https://host[:port] or http://host[:port]."),
@@ -466,10 +471,10 @@ static const struct config_row rows[] = {
          "Memory for the archive, of all shards: half for uploads, half for reads."),
     UINT("archive_upload_bytes_per_second", archive_upload_bytes_per_second, "0", 0, INT64_MAX, "",
          "Highest rate of this broker's uploads to the archive. 0: no limit."),
-    UINT(
-        "backup_interval_ms", backup_interval_ms, "0", 0, UINT32_MAX, "",
-        "Time from one back-up to the next (BACKUP.md). The value of the controller leader counts. "
-        "0: no schedule."),
+    UINT("backup_interval_ms", backup_interval_ms, "0", 0, UINT32_MAX, "",
+         "Time from one back-up to the next (docs/operating/BACKUP.md). The value of the "
+         "controller leader counts. "
+         "0: no schedule."),
     UINT("backup_keep", backup_keep, "0", 0, 100000, "",
          "Number of whole back-ups that the controller leader keeps; it deletes all older ones. 0: "
          "all stay."),
@@ -526,6 +531,8 @@ static const struct {
     {"share_topic_partitions", "Share groups"},
     {"delayed_records_max", "Delayed messages"},
     {"heartbeat_ms", "Leaders and replicas"},
+    {"archive_url", "The archive"},
+    {"backup_interval_ms", "Back-ups"},
     {"disk_reserve_bytes", "Disk"},
 };
 
