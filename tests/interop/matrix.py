@@ -5,7 +5,8 @@ import checks
 
 HEAD = """# Which clients work
 
-These tables show which features work with which Kafka clients, against a cluster of three brokers.
+This page shows which features work with which Kafka clients, against a cluster of three brokers. Each section lists the checks
+that all its clients pass. A table follows where the clients differ:
 
 | cell | meaning |
 |---|---|
@@ -13,29 +14,38 @@ These tables show which features work with which Kafka clients, against a cluste
 | **no** | The check failed. The reason stands below the table. |
 | – | The client has no such call, or the check cannot be made with it. |
 
-A client without transactions, or without the consumer protocol, has no column in that table. `make interop` runs the
+A client without transactions, or without the consumer protocol, is absent from that section. `make interop` runs the
 checks (`tests/interop`) and writes this page.
 
 """
 
 
+def verdict_lines(clients, rows):
+    """rows: the meaning of a check -> its cell for each client."""
+    mixed = {meaning: cells for meaning, cells in rows.items() if set(cells) != {"yes"}}
+    lines = []
+    if len(mixed) < len(rows):
+        lines += [f"Passed by {', '.join(clients)}:", "", *(f"- {meaning}" for meaning in rows if meaning not in mixed), ""]
+    if mixed:
+        lines += [f"| check | {' | '.join(clients)} |", "|---|" + "---|" * len(clients),
+                  *(f"| {meaning} | {' | '.join(cells)} |" for meaning, cells in mixed.items()), ""]
+    return lines[:-1]
+
+
 def table(results, wanted):
     """results: client key -> its result; wanted: check name -> what it means."""
     keys = list(results)
-    lines = ["| check | " + " | ".join(f"{results[key]['title']} {results[key]['version']}".strip()
-                                       for key in keys) + " |",
-             "|---|" + "---|" * len(keys)]
     words = {"ok": "yes", "not ok": "**no**", "skip": "–"}
-    for name, meaning in wanted.items():
-        cells = [words[results[key]["checks"][name]["verdict"]] for key in keys]
-        lines.append(f"| {meaning} | " + " | ".join(cells) + " |")
+    lines = verdict_lines([f"{results[key]['title']} {results[key]['version']}".strip() for key in keys],
+                          {meaning: [words[results[key]["checks"][name]["verdict"]] for key in keys]
+                           for name, meaning in wanted.items()})
     notes = []
     for key in keys:
         for name in wanted:
             row = results[key]["checks"][name]
             if row["verdict"] != "ok" or row["why"]:
                 notes.append(f"- {results[key]['title']}, `{name}`: {row['why']}")
-    return lines + ([""] + notes if notes else [])
+    return lines + (["", "Notes:", "", *notes] if notes else [])
 
 
 def section(heading, wanted, results):
