@@ -6,7 +6,7 @@ import pytest
 
 from released_scripts import RELEASED, fits, is_kept, scene
 
-# Patterns of the lines on which two releases disagree. docs/operating/UPGRADING.md names each with its reason.
+# Patterns of the lines on which two releases disagree. docs/internals/design/earlier-builds.md names each with its reason.
 CHANGED = {
     "676a48f": [r"--key-separator '\\t'", "group describe held -o json$", "group describe nosuch", "cert --directory certs"],
     "8b637c7": ["group describe held .*awk"],

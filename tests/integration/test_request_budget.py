@@ -82,7 +82,7 @@ def refusal_of(broker, client):
 
 
 @pytest.mark.parametrize("api", [pytest.param(api, marks=pytest.mark.stalls(
-    SERVED[api].name, reason="a request of 96 MiB runs in one turn, a known limit of docs/ROADMAP.md")) for api in APIS])
+    SERVED[api].name, reason="a request of 96 MiB runs in one turn, see docs/internals/design/limits.md")) for api in APIS])
 def test_huge_requests_get_a_response_or_a_reason(broker, api):
     with Client(broker.kafka_port) as other:
         probe = next(each for each in probes({TOPIC: prepare(other)}, GROUP) if each.api == api)
