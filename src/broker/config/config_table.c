@@ -53,9 +53,8 @@ static const struct config_row rows[] = {
 
     LIST("listeners", LISTENER, listeners, listener_count, "", "listeners",
          "Named listeners (docs/operating/security/listeners.md). For a purpose that this list "
-         "lacks, "
-         "kafka_listener, peer_listener, admin_listener or registry_listener applies. As a flag: "
-         "'[{name: a, address: \"127.0.0.1:9093\"}]'."),
+         "lacks, kafka_listener, peer_listener, admin_listener or registry_listener applies. As a "
+         "flag: '[{name: a, address: \"127.0.0.1:9093\"}]'."),
     ADDRESS("kafka_listener", kafka_host, kafka_port, "127.0.0.1:9092", "",
             "Address on which the broker listens for Kafka clients."),
     ADVERTISED("kafka_advertised", advertised_host, advertised_port, "", "advertised.listeners",
@@ -74,8 +73,7 @@ static const struct config_row rows[] = {
             "Address of the HTTP server with /metrics, /healthz and /readyz. Port 0: no server."),
     ADDRESS("registry_listener", registry_host, registry_port, "", "",
             "Address of the schema registry's REST API (docs/guides/SCHEMAS.md), such as "
-            "127.0.0.1:8081. Empty "
-            "or port 0: no registry."),
+            "127.0.0.1:8081. Empty or port 0: no registry."),
 
     BOOLEAN("allow_insecure", allow_insecure, "false", "",
             "Allows listeners without authentication on addresses other than loopback."),
@@ -141,9 +139,8 @@ static const struct config_row rows[] = {
          "Time by which the clocks of issuer and broker may differ."),
     WORD("sandbox", sandbox, sandboxes, "basic", "",
          "Privileges that the process gives up (docs/operating/security/sandbox.md). basic: no new "
-         "privileges, no "
-         "programs started, no core dumps of secrets. strict: also only the configured files and "
-         "known system calls."),
+         "privileges, no programs started, no core dumps of secrets. strict: also only the "
+         "configured files and known system calls."),
     TEXT("run_as", run_as, "", "",
          "User that a broker started by root becomes before it opens any file or port."),
 
@@ -430,8 +427,8 @@ static const struct config_row rows[] = {
          "mean load of at least two such intervals."),
     UINT("dead_broker_ms", dead_broker_ms, "1800000", 1000, INT32_MAX, "",
          "Time after which a broker that is down counts as dead. Another broker then takes its "
-         "vote in the controller group, and a "
-         "balance its replicas, as far as racks allow (docs/internals/design/balance.md)."),
+         "vote in the controller group, and a balance its replicas, as far as racks allow "
+         "(docs/internals/design/balance.md)."),
     TEXT("preferred_leader_rack", preferred_leader_rack, "", "",
          "Rack in which new partitions and a balance put the preferred leaders."),
     UINT("catch_up_bytes_per_second", catch_up_bytes_per_second, "104857600", 0, INT64_MAX,
@@ -473,8 +470,7 @@ static const struct config_row rows[] = {
          "Highest rate of this broker's uploads to the archive. 0: no limit."),
     UINT("backup_interval_ms", backup_interval_ms, "0", 0, UINT32_MAX, "",
          "Time from one back-up to the next (docs/operating/BACKUP.md). The value of the "
-         "controller leader counts. "
-         "0: no schedule."),
+         "controller leader counts. 0: no schedule."),
     UINT("backup_keep", backup_keep, "0", 0, 100000, "",
          "Number of whole back-ups that the controller leader keeps; it deletes all older ones. 0: "
          "all stay."),

@@ -76,7 +76,7 @@ static void test_config_keys_stand_under_subjects(void **state)
         subjects += config_row_subject(config_row_at(i)) != NULL;
     }
     assert_non_null(config_row_subject(config_row_at(0)));
-    assert_int_equal(subjects, 11);
+    assert_int_equal(subjects, 13);
 }
 
 static void test_broker_configs_stand_in_one_table(void **state)
