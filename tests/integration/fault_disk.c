@@ -1020,13 +1020,11 @@ static void add_rule(const char *call, const char *error, long count, const char
         rule.error = strcmp(error, errors[i].name) == 0 ? errors[i].error : rule.error;
     }
     snprintf(rule.part, sizeof rule.part, "%s", part);
-    hold();
     if (rule.call == CALL_COUNT || rule.error == 0 || disk.rule_count == RULES_MAX) {
         errno = EINVAL;
         give_up("a rule");
     }
     disk.rules[disk.rule_count++] = rule;
-    let_go();
 }
 
 static void obey(const char *line)
@@ -1037,23 +1035,22 @@ static void obey(const char *line)
     long number = 0;
     unsigned long long seed = 0;
     long long room = 0;
+    if (sscanf(line, "cut %llu", &seed) == 1) {
+        cut_power(seed);
+    }
+    hold(); /* until the log has the command, whose fault may end the process */
     if (sscanf(line, "fail %15s %15s %ld %127s", call, error, &number, part) == 4) {
         add_rule(call, error, number, part);
     } else if (sscanf(line, "delay sync %ld", &number) == 1) {
-        hold();
         disk.sync_delay_ms = number;
-        let_go();
     } else if (sscanf(line, "room %lld", &room) == 1) {
-        hold();
         disk.room_bytes = room;
-        let_go();
-    } else if (sscanf(line, "cut %llu", &seed) == 1) {
-        cut_power(seed);
     } else {
         errno = EINVAL;
         give_up(line);
     }
     tell("obeyed %s\n", line);
+    let_go();
 }
 
 static void *listen_main(void *argument)
