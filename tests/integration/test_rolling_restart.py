@@ -99,6 +99,28 @@ def test_no_api_shows_a_rolling_restart(make_cluster):
         cluster.wait_until_ready()
 
 
+def test_a_stopping_broker_names_the_controller_leader_to_its_end(make_cluster):
+    cluster = make_cluster(tls=False).start()
+    leader = cluster.controller()
+    broker = next(each for each in cluster.brokers.values() if each is not leader)
+    named = []
+
+    def has_closed():
+        try:
+            named.append(client.ask("metadata", 12, topics=[])["controller_id"])
+        except (EOFError, ConnectionError):
+            return True
+        return False
+
+    with Client(broker.kafka_port) as client:
+        assert not has_closed()
+        broker.is_wanted = False
+        broker.process.send_signal(signal.SIGTERM)
+        wait_for(has_closed, "the broker closes the connection")
+    assert broker.ended() == 0
+    assert named[-1] == leader.number
+
+
 def test_a_broker_without_a_majority_answers_after_its_wait(make_cluster):
     broker = make_cluster(tls=False).brokers[1]
     broker.start()

@@ -252,6 +252,20 @@ void controller_fail_proposals(struct list *proposals, enum wire_error error)
     }
 }
 
+/* A stopped replica knows no leader.  A stopping broker still forwards requests, so it keeps the
+ * leader that it has heard of: no second announcement would come. */
+static void publish_leader(struct broker_shard *shard, const struct applier_leadership *leadership)
+{
+    bool has_stopped = shard->broker->is_stopping &&
+                       !replica_group_is_running(shard->replicas, CLUSTER_CONTROLLER_GROUP_ID);
+    if (has_stopped && controller_leader(shard) != shard->broker_id) {
+        leader_table_withdraw(shard, CLUSTER_CONTROLLER_GROUP_ID);
+    } else {
+        leader_table_publish(shard, CLUSTER_CONTROLLER_GROUP_ID, leadership->leader,
+                             leadership->term);
+    }
+}
+
 static void controller_leadership_changed(struct applier *applier,
                                           const struct applier_leadership *leadership)
 {
@@ -271,8 +285,7 @@ static void controller_leadership_changed(struct applier *applier,
     if (before.is_leader && (!leadership->is_leader || leadership->term != before.term)) {
         controller_fail_proposals(&controller->proposals, WIRE_ERROR_REQUEST_TIMED_OUT);
     }
-    leader_table_publish(controller->shard, CLUSTER_CONTROLLER_GROUP_ID, leadership->leader,
-                         leadership->term);
+    publish_leader(controller->shard, leadership);
     if (leadership->is_leader) {
         forwarder_wake(controller->shard->forwarder);
         registration_wake(controller->shard->registration);
