@@ -253,7 +253,10 @@ static void take_denial(struct forwarder *forwarder, uint32_t from,
                         const struct forward_response *response)
 {
     forwarder->denied = from;
-    forwarder->hint = response->leader_id != from ? response->leader_id : 0;
+    /* A hint at this broker would outlast its leadership, because no response corrects it. */
+    bool names_another =
+        response->leader_id != from && response->leader_id != forwarder->shard->broker_id;
+    forwarder->hint = names_another ? response->leader_id : 0;
     snprintf(forwarder->hint_host, sizeof forwarder->hint_host, "%.*s",
              (int)wire_string_bytes(response->leader_host), response->leader_host.data);
     forwarder->hint_port = response->leader_port;

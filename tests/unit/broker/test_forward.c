@@ -403,6 +403,16 @@ static void test_a_leader_that_the_metadata_lacks_is_called_at_the_named_address
     close_all(&fixture);
 }
 
+static void test_a_broker_that_was_named_as_leader_asks_the_others(void **state)
+{
+    struct fixture fixture;
+    (void)state;
+    open(&fixture);
+    deny(ask(&fixture, FAR_MS), fixture.shard.broker_id);
+    assert_int_equal(wait_until_asked(&fixture), 2);
+    close_all(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -411,6 +421,7 @@ int main(void)
         cmocka_unit_test(test_the_leader_that_the_group_here_knows_is_not_left),
         cmocka_unit_test(test_a_leader_that_denies_is_left_only_for_a_broker_that_answers),
         cmocka_unit_test(test_a_leader_that_the_metadata_lacks_is_called_at_the_named_address),
+        cmocka_unit_test(test_a_broker_that_was_named_as_leader_asks_the_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
