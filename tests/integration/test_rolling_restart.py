@@ -5,6 +5,8 @@ import signal
 import socket
 import time
 
+import pytest
+
 from cluster import PATIENCE_SECONDS, wait_for
 from messages import Client, schema
 from rights import Probe, errors_in, probes
@@ -99,10 +101,11 @@ def test_no_api_shows_a_rolling_restart(make_cluster):
         cluster.wait_until_ready()
 
 
-def test_a_stopping_broker_names_the_controller_leader_to_its_end(make_cluster):
+@pytest.mark.parametrize("leads", [False, True])
+def test_a_stopping_broker_names_the_controller_leader_to_its_end(make_cluster, leads):
     cluster = make_cluster(tls=False).start()
     leader = cluster.controller()
-    broker = next(each for each in cluster.brokers.values() if each is not leader)
+    broker = next(each for each in cluster.brokers.values() if (each is leader) == leads)
     named = []
 
     def has_closed():
@@ -118,7 +121,7 @@ def test_a_stopping_broker_names_the_controller_leader_to_its_end(make_cluster):
         broker.process.send_signal(signal.SIGTERM)
         wait_for(has_closed, "the broker closes the connection")
     assert broker.ended() == 0
-    assert named[-1] == leader.number
+    assert named[-1] == cluster.controller().number
 
 
 def test_a_broker_without_a_majority_answers_after_its_wait(make_cluster):

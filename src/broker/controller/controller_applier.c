@@ -18,6 +18,7 @@
 #include "base/trace.h"
 #include "broker/controller/forward.h"
 #include "broker/controller/registration.h"
+#include "broker/peer/live_brokers.h"
 #include "broker/route/leader_table.h"
 #include "broker/route/shard_call.h"
 #include "broker/state/broker_end.h"
@@ -252,13 +253,15 @@ void controller_fail_proposals(struct list *proposals, enum wire_error error)
     }
 }
 
-/* A stopped replica knows no leader.  A stopping broker still forwards requests, so it keeps the
- * leader that it has heard of: no second announcement would come. */
+/* A stopped replica knows no leader.  A stopping broker still forwards requests, so it keeps a
+ * live leader that it has heard of: no second announcement would come. */
 static void publish_leader(struct broker_shard *shard, const struct applier_leadership *leadership)
 {
     bool has_stopped = shard->broker->is_stopping &&
                        !replica_group_is_running(shard->replicas, CLUSTER_CONTROLLER_GROUP_ID);
-    if (has_stopped && controller_leader(shard) != shard->broker_id) {
+    uint64_t term = 0;
+    uint32_t last = leader_table_last(shard->leaders, CLUSTER_CONTROLLER_GROUP_ID, &term);
+    if (has_stopped && last != shard->broker_id && broker_is_live(shard, last)) {
         leader_table_withdraw(shard, CLUSTER_CONTROLLER_GROUP_ID);
     } else {
         leader_table_publish(shard, CLUSTER_CONTROLLER_GROUP_ID, leadership->leader,

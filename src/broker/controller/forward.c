@@ -394,6 +394,7 @@ static bool link_to(struct forwarder *forwarder, uint32_t leader)
     char host[CLUSTER_HOST_BYTES_MAX + 1];
     uint16_t port = 0;
     if (!find_address(forwarder, leader, host, &port)) {
+        forwarder->hint = forwarder->hint == leader ? 0 : forwarder->hint;
         return false;
     }
     struct forward_link *former = forwarder->link;

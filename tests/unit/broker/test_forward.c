@@ -32,7 +32,8 @@
 #define SOON_MS 200
 #define FAR_MS 60000
 #define SILENT_BROKER 1
-#define NEW_BROKER 9 /* the metadata here has no address of it */
+#define NEW_BROKER 9      /* the metadata here has no address of it */
+#define UNKNOWN_BROKER 10 /* no broker has an address of it */
 #define NAMED_PORT 9192
 
 /* ---- Brokers that do not answer by themselves ---- */
@@ -158,7 +159,7 @@ static void deny(uint32_t broker_id, uint32_t leader)
     response.error_code = WIRE_ERROR_NOT_CONTROLLER;
     response.leader_id = leader;
     response.leader_host = wire_string_from("named");
-    response.leader_port = NAMED_PORT;
+    response.leader_port = leader != UNKNOWN_BROKER ? NAMED_PORT : 0;
     wire_writer_init(&writer, 64);
     forward_response_encode(&response, 0, &writer);
     wire_cursor_init(&cursor, writer.buf->data, wire_writer_length(&writer), NULL);
@@ -209,7 +210,7 @@ bool peer_address_find(const struct broker_shard *shard, uint32_t broker_id,
     (void)shard;
     snprintf(host, CLUSTER_HOST_BYTES_MAX + 1, "peer%u", (unsigned)broker_id);
     *port = 1;
-    return broker_id != NEW_BROKER;
+    return broker_id != NEW_BROKER && broker_id != UNKNOWN_BROKER;
 }
 
 bool peer_link_responds(const struct peer_links *links, uint32_t broker_id)
@@ -413,6 +414,16 @@ static void test_a_broker_that_was_named_as_leader_asks_the_others(void **state)
     close_all(&fixture);
 }
 
+static void test_a_named_leader_without_an_address_is_left(void **state)
+{
+    struct fixture fixture;
+    (void)state;
+    open(&fixture);
+    deny(ask(&fixture, FAR_MS), UNKNOWN_BROKER);
+    assert_int_equal(wait_until_asked(&fixture), 2);
+    close_all(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -422,6 +433,7 @@ int main(void)
         cmocka_unit_test(test_a_leader_that_denies_is_left_only_for_a_broker_that_answers),
         cmocka_unit_test(test_a_leader_that_the_metadata_lacks_is_called_at_the_named_address),
         cmocka_unit_test(test_a_broker_that_was_named_as_leader_asks_the_others),
+        cmocka_unit_test(test_a_named_leader_without_an_address_is_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
