@@ -103,7 +103,8 @@ struct io_flush_step {
     uint64_t position;              /* WRITE: where; TRUNCATE: the new size */
     const struct buf_slice *slices; /* WRITE: gathered in order; borrowed likewise */
     uint32_t slice_count;
-    bool is_unread; /* WRITE: no reader is expected, so large data may leave the page cache */
+    bool is_unread;    /* WRITE: no reader is expected, so large data may leave the page cache */
+    bool is_overwrite; /* WRITE: replaces old bytes that are not in the page cache */
 };
 
 static inline bool io_flush_step_syncs(const struct io_flush_step *step)

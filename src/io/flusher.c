@@ -65,9 +65,13 @@ static int flusher_write_piece(const struct io_flush_step *step, bool precedes_s
     return result;
 }
 
-/* Writes in pieces of whole slices, so that the disk does not wait for the copy of megabytes. */
+/* Writes in pieces of whole slices, so that the disk does not wait for the copy of megabytes.
+ * An overwrite stays whole: the kernel would read the old page in which a piece ends. */
 static int flusher_write(const struct io_flush_step *step, bool precedes_sync)
 {
+    if (step->is_overwrite) {
+        return flusher_write_piece(step, precedes_sync);
+    }
     struct io_flush_step piece = *step;
     int result = 0;
     for (uint32_t first = 0; result == 0 && first < step->slice_count; first += piece.slice_count) {

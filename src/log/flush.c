@@ -74,13 +74,14 @@ void log_flush_write(struct log_flush *flush, struct log_segment *segment, struc
         joins = flush->write_end == position;
     }
     if (!joins) {
-        add_step(
-            flush,
-            &(struct io_flush_step){.kind = IO_FLUSH_WRITE,
-                                    .file = file,
-                                    .position = position,
-                                    .is_unread = segment != NULL && segment->checked.is_unread},
-            segment);
+        add_step(flush,
+                 &(struct io_flush_step){.kind = IO_FLUSH_WRITE,
+                                         .file = file,
+                                         .position = position,
+                                         .is_unread = segment != NULL && segment->checked.is_unread,
+                                         .is_overwrite =
+                                             segment != NULL && log_segment_is_recycled(segment)},
+                 segment);
     }
     log_flush_extend(flush, *slice);
     flush->write_end = position + slice->length_bytes;
