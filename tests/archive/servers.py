@@ -20,12 +20,13 @@ PREFIX = "some/prefix/"
 class Server:
     region = "us-east-1"
 
-    def __init__(self, directory):
+    def __init__(self, directory, host="127.0.0.1"):
         self.directory = pathlib.Path(directory)
         self.directory.mkdir()
         self.ports = PortLease()
         self.port = self.ports.take()
-        self.endpoint = f"http://127.0.0.1:{self.port}"
+        self.address = f"{host}:{self.port}"
+        self.endpoint = f"http://{self.address}"
         self.key_id, self.secret = "GK" + secrets.token_hex(12), secrets.token_hex(32)
         self.credentials_file = self.directory / "credentials"
         self.credentials_file.write_text(f"aws_access_key_id = {self.key_id}\naws_secret_access_key = {self.secret}\n")
@@ -83,7 +84,7 @@ class Server:
         now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y%m%dT%H%M%SZ")
         path = f"/{BUCKET}/{key}" if key else f"/{BUCKET}"
         query = urllib.parse.urlencode(sorted((query or {}).items()), quote_via=urllib.parse.quote)
-        headers = {"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": "UNSIGNED-PAYLOAD", "x-amz-date": now}
+        headers = {"host": self.address, "x-amz-content-sha256": "UNSIGNED-PAYLOAD", "x-amz-date": now}
         canonical = "\n".join([method, path, query, *(f"{name}:{value}" for name, value in headers.items()), "",
                                ";".join(headers), "UNSIGNED-PAYLOAD"])
         scope = [now[:8], self.region, "s3", "aws4_request"]
@@ -125,7 +126,7 @@ class Minio(Server):
         self.start()
 
     def run(self):
-        self.launch(PROGRAMS / "minio", "server", "--quiet", "--address", f"127.0.0.1:{self.port}",
+        self.launch(PROGRAMS / "minio", "server", "--quiet", "--address", self.address,
                     "--console-address", f"127.0.0.1:{self.console_port}", self.directory / "data",
                     MINIO_ROOT_USER=self.key_id, MINIO_ROOT_PASSWORD=self.secret, MINIO_UPDATE="off",
                     MINIO_BROWSER="off", MINIO_CALLHOME_ENABLE="off")
@@ -146,7 +147,7 @@ class Garage(Server):
             rpc_secret = "{secrets.token_hex(32)}"
             [s3_api]
             s3_region = "{self.region}"
-            api_bind_addr = "127.0.0.1:{self.port}"
+            api_bind_addr = "{self.address}"
             """)
         self.run()
         self.wait_until(lambda: self.administer("status"), "answers")

@@ -67,8 +67,8 @@ class Scram:
 class SaslClient(Client):
     """A client that can authenticate. version: of SaslAuthenticate; None: bare tokens after SaslHandshake 0."""
 
-    def __init__(self, port, tls=None, timeout=None, version=2):
-        super().__init__(port, tls, timeout)
+    def __init__(self, port, tls=None, timeout=None, version=2, host="127.0.0.1"):
+        super().__init__(port, tls, timeout, host)
         self.version = version
         self.session_lifetime_ms = None
 

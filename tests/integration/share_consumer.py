@@ -6,7 +6,7 @@ import threading
 import uuid
 
 from cluster import wait_for
-from messages import Client, Reader, batch
+from messages import Reader, batch
 from transactional import Brokers, first_error, nullable_bytes, signed, succeed
 
 GAP, ACCEPT, RELEASE, REJECT, RENEW = range(5)
@@ -58,7 +58,7 @@ class Worker:
     """One share session. An acknowledgement is (first offset, last offset, type or list of types)."""
 
     def __init__(self, queue, port):
-        self.queue, self.client, self.epoch, self.member = queue, Client(port), 0, str(uuid.uuid4())
+        self.queue, self.client, self.epoch, self.member = queue, queue.brokers.connect(port), 0, str(uuid.uuid4())
 
     def topics(self, acknowledgements):
         batches = [{"first_offset": first, "last_offset": last, "acknowledge_types": types if isinstance(types, list) else [types]}

@@ -52,8 +52,8 @@ def content_of(number):
 class Schemas:
     """Writes and reads Avro by the registry of a cluster. A record has a field that only its own schema names."""
 
-    def __init__(self, cluster):
-        self.registry = Registry(cluster.brokers[1])
+    def __init__(self, registry):
+        self.registry = registry
         self.fields = {}  # by id
 
     def evolve(self, version, chance):
@@ -99,16 +99,26 @@ class Shop:
         cluster.tool("group", "reset-offsets", BILLING, "--topic", "orders", "--to", 0)
         self.start(cluster)
 
+    def connect(self, cluster):
+        return Brokers.of(cluster), Schemas(Registry(cluster.brokers[1]))
+
     def start(self, cluster):
         """Drops all clients, as a crash does, and starts new ones."""
-        self.cluster, self.brokers, self.schemas = cluster, Brokers.of(cluster), Schemas(cluster)
+        self.cluster = cluster
+        self.brokers, self.schemas = self.connect(cluster)
         self.evolve()
+        self.start_billing()
+        self.start_worker()
+
+    def start_billing(self):
         self.producer = Producer(self.brokers, BILLING, protocol=self.chance.choice((1, 2))).init()
         self.positions = [self.find_position(partition) for partition in range(PARTITIONS)]
+        self.transaction = iter(())
+
+    def start_worker(self):
         self.worker = Queue.existing(self.brokers, WORKERS).worker()
         wait_for(lambda: self.beat(0)["assignment"]["topic_partitions"], "the worker's assignment")
         self.jobs = []  # (record, delivery count) that the worker holds
-        self.transaction = iter(())
 
     def stop(self):
         """Ends the transaction and leaves the queue. Unfinished work stays in all topics."""
@@ -129,8 +139,8 @@ class Shop:
 
     # ---- Steps ----
 
-    def send(self, topic, number, partition=0):
-        records = batch([self.schemas.encode(content_of(number))], key=b"%d" % number, compress=self.chance.random() < 0.2)
+    def send(self, topic, number, partition=0, **options):
+        records = batch([self.schemas.encode(content_of(number))], key=b"%d" % number, compress=self.chance.random() < 0.2, **options)
         answer = self.brokers.ask((topic, partition), "produce", 9, acks=-1, timeout_ms=60000, topic_data=[
             {"name": topic, "partition_data": [{"index": partition, "records": records}]}])
         succeed(first_error(answer))
@@ -190,12 +200,12 @@ class Shop:
 
     # ---- Running ----
 
+    def step(self, takes_orders=True):
+        for act in self.chance.choices((self.bill, self.work, self.order, self.evolve), (20, 15, 8 * takes_orders, takes_orders / 2), k=4):
+            act()
+
     def run_until(self, condition, what, takes_orders=True):
-        def step():
-            for act in self.chance.choices((self.bill, self.work, self.order, self.evolve), (20, 15, 8 * takes_orders, takes_orders / 2), k=4):
-                act()
-            return condition()
-        wait_for(step, what)
+        wait_for(lambda: self.step(takes_orders) or condition(), what)
 
     def run(self, orders):
         count = len(self.orders) + orders

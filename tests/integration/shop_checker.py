@@ -2,6 +2,7 @@
 decodes as it was written."""
 import collections
 
+from registry_api import Registry
 from shop import TOPICS, Schemas, closes_account, content_of, customer_of, is_hopeless
 
 TOMBSTONE = "tombstone"
@@ -9,9 +10,9 @@ TOMBSTONE = "tombstone"
 Row = collections.namedtuple("Row", "place key content")
 
 
-def read(cluster):
+def read(cluster, registry=None):
     """Returns the rows of each topic, as librdkafka reads them with read_committed."""
-    schemas, topics = Schemas(cluster), {topic: [] for topic in TOPICS}
+    schemas, topics = Schemas(registry or Registry(cluster.brokers[1])), {topic: [] for topic in TOPICS}
     for line in cluster.tool("consume", *TOPICS, "--exit", "--encoding", "hex", "--format", "%t %p %o %k %V %v").stdout.splitlines():
         topic, partition, offset, key, size, value = line.split(" ")
         content = TOMBSTONE if size == "-1" else schemas.decode(bytes.fromhex(value))

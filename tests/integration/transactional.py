@@ -97,13 +97,22 @@ def first_error(answer):
     return next(filter(None, map(first_error, answer)), 0) if isinstance(answer, list) else 0
 
 
+class BrokerError(AssertionError):
+    def __init__(self, code):
+        super().__init__(f"the broker answered with error {code}")
+        self.code = code
+
+
 def succeed(error):
-    assert error == 0, f"the broker answered with error {error}"
+    if error != 0:
+        raise BrokerError(error)
 
 
 class Brokers:
     """Sends requests to a place: (topic, partition) for a leader, (GROUP or TRANSACTION, key) for a coordinator.
     Serves one thread. A test that pauses a broker leaves out its port or gives a short timeout in seconds."""
+
+    address_field = "port"  # the field of a response that tells the brokers apart
 
     def __init__(self, ports, retriable=RETRIABLE, timeout=None):
         self.ports = list(ports)
@@ -116,8 +125,11 @@ class Brokers:
     def of(cls, cluster, **options):
         return cls((broker.kafka_port for broker in cluster.brokers.values()), **options)
 
+    def connect(self, port):
+        return Client(port, timeout=self.timeout)
+
     def ask_port(self, port, name, version, **fields):
-        client = self.clients.pop(port, None) or Client(port, timeout=self.timeout)
+        client = self.clients.pop(port, None) or self.connect(port)
         answer = client.ask(name, version, **fields)
         self.clients[port] = client
         return answer
@@ -128,11 +140,11 @@ class Brokers:
             if place[0] in (GROUP, TRANSACTION):
                 found = self.ask_port(self.ports[0], "find_coordinator", 3, key_type=place[0], key=place[1])
                 assert found["error_code"] in {0, *RETRIABLE}, found
-                return None if found["error_code"] else found["port"]
+                return None if found["error_code"] else found[self.address_field]
             found = self.ask_port(self.ports[0], "metadata", 9, topics=[{"name": place[0]}],
                                   allow_auto_topic_creation=False)
             leaders = {each["partition_index"]: each["leader_id"] for each in found["topics"][0]["partitions"]}
-            return {each["node_id"]: each["port"] for each in found["brokers"]}.get(leaders.get(place[1]))
+            return {each["node_id"]: each[self.address_field] for each in found["brokers"]}.get(leaders.get(place[1]))
         return None
 
     def port_of(self, place):

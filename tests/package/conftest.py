@@ -69,8 +69,7 @@ def from_git(builder):
 @pytest.fixture(scope="session")
 def with_systemd(fresh, from_tree, from_git):
     machine = fresh.copy("with_systemd")
-    machine.apt("install systemd")
-    machine.run("systemctl mask timers.target getty.target systemd-binfmt systemd-random-seed systemd-sysctl")
+    machine.install_systemd()
     for packages in (from_tree, from_git):
         shutil.copytree(packages, machine.path(packages.name))
     return machine

@@ -33,11 +33,11 @@ def wait_for(condition, what):
 
 
 @contextlib.contextmanager
-def control_group():
+def control_group(name):
     """Makes a control group below that of this process, for a systemd to manage."""
     mount = run("findmnt", "--first-only", "--noheadings", "--types=cgroup2", "--output=TARGET")
     own = pathlib.Path("/proc/self/cgroup").read_text().rpartition("0::/")[2].strip()
-    group = pathlib.Path(mount, own, f"flotilla-test-{os.getpid()}")
+    group = pathlib.Path(mount, own, f"flotilla-test-{os.getpid()}-{name}")
     group.mkdir()
     try:
         yield group
@@ -48,8 +48,9 @@ def control_group():
 
 
 class Machine:
-    def __init__(self, root):
+    def __init__(self, root, network=None):
         self.root = root
+        self.network = network  # the file of a network namespace; None: a new one for each start
         self.first_pid = None  # while the machine runs
 
     def bootstrap(self, suite, mirror):
@@ -59,6 +60,10 @@ class Machine:
                    '\nAPT::Install-Recommends "false";\n')
         self.write("/etc/dpkg/dpkg.cfg.d/test", "force-unsafe-io\n")
         self.run("apt-get clean; apt-get update", is_online=True)
+
+    def install_systemd(self):
+        self.apt("install systemd")
+        self.run("systemctl mask timers.target getty.target systemd-binfmt systemd-random-seed systemd-sysctl")
 
     def copy(self, name):
         run("cp", "-a", self.root, self.root.with_name(name))
@@ -72,7 +77,7 @@ class Machine:
         self.path(name).write_text(text)
 
     def run(self, script, status=0, is_online=False):
-        """Runs a script as root.  Only apt needs is_online; all else sees the machine's loopback alone."""
+        """Runs a script as root.  Only apt needs is_online; all else sees the machine's network alone."""
         network = [] if is_online else ["--net"]
         if self.first_pid is None:
             way = [*UNSHARE, *network, ENTER, self.root]
@@ -88,8 +93,9 @@ class Machine:
         """Runs a command as the machine's process 1, in a network of its own."""
         mark = self.path("/entered")
         mark.unlink(missing_ok=True)
+        enter = ["nsenter", f"--net={self.network}", *UNSHARE] if self.network else [*UNSHARE, "--net"]
         process = subprocess.Popen(
-            ["setpriv", "--pdeathsig=KILL", *before, *UNSHARE, "--net", "--cgroup", ENTER, self.root, *command],
+            ["setpriv", "--pdeathsig=KILL", *before, *enter, "--cgroup", ENTER, self.root, *command],
             stdin=subprocess.DEVNULL, env=ENVIRONMENT, start_new_session=True)
         try:
             wait_for(lambda: mark.exists() or process.poll() is not None, "the machine is entered")
@@ -103,9 +109,9 @@ class Machine:
             self.first_pid = None
 
     @contextlib.contextmanager
-    def booted(self):
-        start = "mount -t cgroup2 cgroup2 /sys/fs/cgroup && exec /lib/systemd/systemd"
-        with control_group() as group:
+    def booted(self, preparation="true"):
+        start = f"{preparation} && mount -t cgroup2 cgroup2 /sys/fs/cgroup && exec /lib/systemd/systemd"
+        with control_group(self.root.name) as group:
             join = ["sh", "-c", 'echo $$ > "$0" && exec "$@"', group / "cgroup.procs"]
             with self.running("sh", "-c", start, before=join):
                 wait_for(lambda: self.run("systemctl is-active multi-user.target", status=None) == "active",
