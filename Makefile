@@ -18,7 +18,7 @@ REF =
 ARCH =
 PROGRAMS =
 
-.PHONY: all build everything run packages package-test image container-test container-bench kubernetes-test archive-test registry-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz fuzz-requests cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
+.PHONY: all build everything run packages package-test year-test image container-test container-bench kubernetes-test archive-test registry-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz fuzz-requests cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
 
 all: build
 
@@ -51,6 +51,11 @@ packages:
 package-test:
 	@tools/setup package-test
 	/usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/package $(ARGS)
+
+# A year's operations on a cluster from the packages, as root; takes an hour.  The logs go to build-year/logs.
+year-test: packages
+	@tools/setup year-test
+	/usr/bin/python3 -m pytest -v -s --tb=short -p no:cacheprovider tests/year $(ARGS)
 
 # make image ARCH=arm64  cross-compiles;  make image PROGRAMS=DIRECTORY  takes both programs from there as they are.
 image:
@@ -172,4 +177,4 @@ format-check: setup-test
 clean:
 	rm -rf $(BUILD) build-asan build-ubsan build-tsan build-instrumented build-interop build-lint build-race build-soak \
 		build-before build-packages build-package-test build-prometheus build-image build-container-test \
-		build-compose build-kubernetes build-archive build-registry
+		build-compose build-kubernetes build-archive build-registry build-year
