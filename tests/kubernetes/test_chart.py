@@ -14,6 +14,12 @@ EVERY_VALUE = {
     "oneBrokerPerNode": False, "nodeSelector": {"disk": "ssd"}, "tolerations": [{"key": "kafka", "operator": "Exists"}],
     "priorityClassName": "system-cluster-critical", "podAnnotations": {"example.com/scrape": "true"},
     "podLabels": {"team": "shop", "app.kubernetes.io/name": "other"}, "clusterDomain": "k8s.example",
+    "extraVolumes": [{"name": "bucket", "secret": {"secretName": "keys", "defaultMode": 0o440}},
+                     {"name": "archive", "persistentVolumeClaim": {"claimName": "shared"}}],
+    "extraVolumeMounts": [{"name": "bucket", "mountPath": "/etc/flotilla/bucket", "readOnly": True},
+                          {"name": "archive", "mountPath": "/mnt/archive"}],
+    "extraEnv": [{"name": "TEXT", "value": "{{ a }}: b\nc"},
+                 {"name": "PROXY", "valueFrom": {"secretKeyRef": {"name": "keys", "key": "proxy"}}}],
     "schemaRegistry": True, "racks": ["a", "b"], "terminationGracePeriodSeconds": 600}
 
 
@@ -67,6 +73,21 @@ def test_values_reach_the_objects(submit):
         assert template["spec"][key] == EVERY_VALUE[key]
 
 
+@pytest.mark.parametrize("values", [TRIAL, SECURED], ids=["trial", "secured"])
+def test_extra_volumes_mounts_and_variables_follow_those_of_the_chart(submit, values):
+    plain, extended = (submit(f"{values} -f every.json {more}")[0]["StatefulSet"]["spec"]["template"]["spec"]
+                       for more in ("--set extraVolumes=null,extraVolumeMounts=null,extraEnv=null", ""))
+    assert extended["volumes"] == plain["volumes"] + EVERY_VALUE["extraVolumes"]
+    for field, key in (("volumeMounts", "extraVolumeMounts"), ("env", "extraEnv")):
+        assert extended["containers"][0][field] == plain["containers"][0][field] + EVERY_VALUE[key]
+
+
+def test_the_longest_version_gives_valid_labels(plane):
+    version = f"1.2.0-{'r' * 47}+{'1' * 9}"
+    plane.run(f"helm package {CHART} --version {version}; helm template ships flotilla-{version}.tgz {TRIAL} |"
+              "kubectl apply --dry-run=server -f -")
+
+
 @pytest.mark.parametrize(("values", "follows", "warns"), [
     ("replicas=3", True, False),
     ("resources.limits.cpu=2", True, False),
@@ -91,6 +112,11 @@ def test_the_budget_follows_the_request_unless_other_values_decide(plane, values
     (f"ships {TRIAL},replicas=129", "replicas"),
     (f"ships {TRIAL},terminationGracePeriodSeconds=29", "terminationGracePeriodSeconds"),
     (f"ships {TRIAL},'racks={{a b}}'", "racks"),
+    (f"ships {TRIAL},'extraVolumes[0].name=data'", "already has a volume data"),
+    (f"ships {SECURED},'extraVolumes[0].name=admin'", "already has a volume admin"),
+    (f"ships {TRIAL},'extraVolumeMounts[0].name=data'", "mountPath"),
+    (f"ships {TRIAL},'extraVolumeMounts[0].name=a,extraVolumeMounts[0].mountPath=/a'", "add it to extraVolumes"),
+    (f"ships {TRIAL},'extraEnv[0].name=A,extraEnv[0].value=1'", "extraEnv"),
     (f"ships {TRIAL},replica=5", "replica"),
     (f"ships {TRIAL} --kube-version 1.27.0", "requires kubeVersion"),
     (f"{'s' * 43} {TRIAL}", "choose a shorter release name"),

@@ -45,6 +45,19 @@ storage:
   # Empty: the cluster's default class.
   className: ""
 
+# Further volumes, mounts and environment variables of every broker, as in a pod's spec. For the keys of a bucket:
+#   extraVolumes:
+#     - {name: bucket, secret: {secretName: flotilla-bucket, defaultMode: 288}}
+#   extraVolumeMounts:
+#     - {name: bucket, mountPath: /etc/flotilla/bucket, readOnly: true}
+#   config:
+#     archive_credentials_file: /etc/flotilla/bucket/credentials
+# The mode 288 is 0440. Avoid subPath, with which the kubelet does not renew a file.
+# An archive in a directory needs one ReadWriteMany claim for all brokers.
+extraVolumes: []
+extraVolumeMounts: []
+extraEnv: []
+
 # The memory budget of a broker is three quarters of its memory limit, or else of its request.
 resources:
   requests:

@@ -16,5 +16,5 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- define "flotilla.labels" -}}
 {{ include "flotilla.selector" . }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version | replace "+" "_" }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
 {{- end }}

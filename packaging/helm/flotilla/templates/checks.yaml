@@ -17,6 +17,19 @@
     {{- fail (printf "the chart sets config.%s itself; remove the key" $key) }}
   {{- end }}
 {{- end }}
+{{- /* Volumes need distinct names. Kubernetes would silently replace one named data with the claim. */}}
+{{- $volumes := concat (list "data" "config") (ternary (list) (keys .Values.secrets) .Values.insecure) }}
+{{- range .Values.extraVolumes }}
+  {{- if has .name $volumes }}
+    {{- fail (printf "the pod already has a volume %s; choose another name in extraVolumes" .name) }}
+  {{- end }}
+  {{- $volumes = append $volumes .name }}
+{{- end }}
+{{- range .Values.extraVolumeMounts }}
+  {{- if not (has .name $volumes) }}
+    {{- fail (printf "extraVolumeMounts names the volume %s; add it to extraVolumes" .name) }}
+  {{- end }}
+{{- end }}
 {{- /* Labels have up to 63 characters, and a pod's revision label adds 11 to this name. */}}
 {{- if gt (include "flotilla.name" . | len) 51 }}
   {{- fail (printf "the name %s has over 51 characters; choose a shorter release name" (include "flotilla.name" .)) }}

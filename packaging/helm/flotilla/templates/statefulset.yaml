@@ -97,6 +97,9 @@ spec:
               value: {{ first . }}
             {{- end }}
             {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           ports:
             - {name: kafka, containerPort: 9092}
             {{- if .Values.external.domain }}
@@ -156,6 +159,9 @@ spec:
             - {name: {{ $key }}, mountPath: /etc/flotilla/{{ $key }}, readOnly: true}
             {{- end }}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: config
           configMap:
@@ -168,6 +174,9 @@ spec:
             # 0440: the broker refuses a secret that everybody may read.
             defaultMode: 288
         {{- end }}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
       {{- if .Values.oneBrokerPerNode }}
       affinity:
