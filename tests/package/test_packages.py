@@ -1,6 +1,7 @@
 """Installs packages, tarball and container recipe on a fresh Debian, and runs the service under a real systemd."""
 import json
 import os
+import re
 import shutil
 import signal
 
@@ -11,6 +12,8 @@ from machine import PATIENCE_SECONDS, run, wait_for
 
 CONFIG = "/etc/flotilla/flotilla.yaml"
 PACKAGES_BYTES_MAX = 2_000_000
+MANUAL = "usr/share/doc/flotilla-server"
+BEFORE_DOC_PACKAGE = "fa1e512"  # the last release whose flotilla-server holds the manual
 
 
 def install(server, origin):
@@ -33,8 +36,8 @@ def check_messages(machine):
     assert machine.run("flotilla consume orders --exit").split() == [str(n) for n in range(1, 1001)]
 
 
-def packages_in(folder):
-    return [next(folder.glob(f"flotilla-{name}_*.deb")) for name in ("server", "tools")]
+def packages_in(folder, *more):
+    return [next(folder.glob(f"flotilla-{name}_*.deb")) for name in ("server", "tools", *more)]
 
 
 def test_the_packages_are_small(from_tree):
@@ -42,13 +45,50 @@ def test_the_packages_are_small(from_tree):
 
 
 def test_the_packages_are_hardened_and_follow_the_policy(from_tree, tmp_path):
-    packages = packages_in(from_tree)
+    packages = packages_in(from_tree, "doc")
     run("sha256sum", "--check", "SHA256SUMS", cwd=from_tree)
     run("lintian", "--allow-root", "--fail-on=error,warning", *packages)
     for path in packages:
         run("dpkg-deb", "--extract", path, tmp_path)
     run(ROOT / "tools/check_hardening", tmp_path / "usr/bin/flotillad", tmp_path / "usr/bin/flotilla",
         *(tmp_path / f"usr/lib/flotilla/{program}-protobuf.so" for program in ("flotillad", "flotilla")))
+
+
+def test_links_and_printed_paths_lead_to_installed_files(from_tree, tmp_path):
+    for path in packages_in(from_tree, "doc"):
+        run("dpkg-deb", "--extract", path, tmp_path)
+    manual = tmp_path / MANUAL
+    assert all((manual / path.relative_to(ROOT)).exists() for path in (ROOT / "docs").rglob("*"))
+    for page in (path.resolve() for path in manual.rglob("*.md")):
+        prose = re.sub(r"```.*?```", "", page.read_text(), flags=re.S)
+        for link in re.findall(r'(?:\]\(|<img src=")(?!\w+:)([^)"#\s]+)', prose):
+            assert (page.parent / link).exists(), f"{page} links to {link}"
+    printed = run("sh", "-c", r"zgrep -aoh 'docs/[A-Za-z_/\-]*\.md' bin/* share/man/*/* share/flotilla/*/*", cwd=tmp_path / "usr")
+    assert [name for name in printed.replace("\\", "").split() if not (manual / name).exists()] == []
+    assert (manual / re.search(r"\S+\.md", (tmp_path / CONFIG[1:]).read_text())[0]).exists()
+
+
+def pack_earlier_server(package, folder, target):
+    """Gives a package the version, config and manual of BEFORE_DOC_PACKAGE, which saves a compilation."""
+    run("dpkg-deb", "--raw-extract", package, folder)
+    run("sh", "-ec", f"""git archive {BEFORE_DOC_PACKAGE}:docs | tar -x -C {folder / MANUAL}
+        git show {BEFORE_DOC_PACKAGE}:packaging/flotilla.yaml > {folder}{CONFIG}
+        version=$(TZ=UTC git log -1 --date=format-local:%Y%m%d%H%M%S --format=0.1.0~dev.%cd+g%h {BEFORE_DOC_PACKAGE})
+        sed -i "s/^Version: .*/Version: $version/" {folder}/DEBIAN/control""", cwd=ROOT)
+    run("dpkg-deb", "--build", folder, target)
+
+
+@pytest.mark.parametrize("names", [("doc", "server", "tools"), ("server", "tools")], ids=["with_manual", "without"])
+def test_an_upgrade_moves_the_manual_and_asks_nothing_about_an_edited_config(server, from_git, tmp_path, names):
+    pack_earlier_server(packages_in(from_git)[0], tmp_path / "earlier", server.path("/earlier.deb"))
+    server.apt("install /earlier.deb")
+    server.run(f"echo 'shards: 1' >> {CONFIG}; systemctl enable --now flotilla")
+    server.apt("install --install-recommends " + " ".join(f"/from_git/flotilla-{name}_*.deb" for name in names))
+    assert server.path(CONFIG).read_text().endswith("shards: 1\n")
+    assert service(server, "ActiveState") == "active"
+    assert server.path(f"{MANUAL}/OPERATING.md").exists() == ("doc" in names)
+    server.apt("purge " + " ".join(f"flotilla-{name}" for name in names))
+    assert not server.path(MANUAL).exists()
 
 
 @pytest.mark.parametrize("origin", ["from_tree", "from_git"])
