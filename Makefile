@@ -3,6 +3,7 @@
 #   make run      a three-broker cluster in the foreground, data in ./run;  make run PORT=15000  on other ports
 #   make packages Debian packages and a tarball, in build-packages/
 #   make image    the container image, as an archive in build-image/
+#   make release  packages, tarball, images and chart of a commit, with checksums and licences, in build-dist/
 #   make test     every test;  make test SUITES="unit sim"  some of them
 BUILD ?= build
 SUITES ?= all
@@ -18,7 +19,7 @@ REF =
 ARCH =
 PROGRAMS =
 
-.PHONY: all build everything run packages package-test year-test image container-test container-bench kubernetes-test archive-test registry-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz fuzz-requests cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
+.PHONY: all build everything run packages package-test year-test release release-test image container-test container-bench kubernetes-test archive-test registry-test test console-test bench interop interop-librdkafka compare race sim bugs soak chaos fuzz fuzz-requests cover asan ubsan tsan lint format format-check setup setup-build setup-test clean
 
 all: build
 
@@ -56,6 +57,15 @@ package-test:
 year-test: packages
 	@tools/setup year-test
 	/usr/bin/python3 -m pytest -v -s --tb=short -p no:cacheprovider tests/year $(ARGS)
+
+release:
+	@for job in release packages image-amd64 image-arm64; do tools/setup $$job || exit; done
+	tools/build_release
+
+# Examines the products of make release.
+release-test: release
+	@tools/setup release-test
+	/usr/bin/python3 -m pytest -v --tb=short -p no:cacheprovider tests/release $(ARGS)
 
 # make image ARCH=arm64  cross-compiles;  make image PROGRAMS=DIRECTORY  takes both programs from there as they are.
 image:
@@ -177,4 +187,4 @@ format-check: setup-test
 clean:
 	rm -rf $(BUILD) build-asan build-ubsan build-tsan build-instrumented build-interop build-lint build-race build-soak \
 		build-before build-packages build-package-test build-prometheus build-image build-container-test \
-		build-compose build-kubernetes build-archive build-registry build-year
+		build-compose build-kubernetes build-archive build-registry build-year build-dist build-helm
