@@ -305,6 +305,10 @@ uint32_t cluster_partition_preferred_leader(const struct cluster_partition *part
 uint32_t cluster_partition_founders(const struct cluster_partition *partition, uint32_t *founders);
 /* Returns the number of replicas in the target. */
 uint32_t cluster_partition_replication_factor(const struct cluster_partition *partition);
+/* Caps min.insync.replicas at the replication factor, as Kafka does.  During a reassignment the
+ * smaller of the old and the new factor counts, so that no write waits for the move. */
+uint32_t cluster_partition_in_sync_min(const struct cluster_partition *partition,
+                                       uint32_t configured);
 
 /* Checks a topic name: 1 to 249 of the characters [a-zA-Z0-9._-], but neither "." nor "..". Returns
  * NULL when the name is valid, else the reason. */

@@ -66,6 +66,19 @@ uint32_t cluster_partition_preferred_leader(const struct cluster_partition *part
     return 0;
 }
 
+uint32_t cluster_partition_in_sync_min(const struct cluster_partition *partition,
+                                       uint32_t configured)
+{
+    uint32_t before = 0;
+    for (uint32_t i = 0; i < partition->replica_count; i++) {
+        before += partition->states[i] == CLUSTER_REPLICA_SETTLED ||
+                  partition->states[i] == CLUSTER_REPLICA_REMOVING;
+    }
+    uint32_t after = cluster_partition_replication_factor(partition);
+    uint32_t factor = before < after ? before : after;
+    return configured < factor ? configured : factor;
+}
+
 uint32_t cluster_partition_replication_factor(const struct cluster_partition *partition)
 {
     uint32_t count = 0;

@@ -128,7 +128,7 @@ static const struct topic_config_row rows[] = {
     INT("min.insync.replicas", "min.insync.replicas", "1", 1, INT32_MAX, true,
         "Active replicas that a write with acks=all needs. Values up to the majority are always "
         "met, because a majority flushes every such write; above it the leader refuses writes "
-        "while too few replicas are active."),
+        "while too few replicas are active. The replication factor caps the value."),
     STRING("mirror.error", "", "", "", true,
            "Reason for which `flotilla mirror run` has stopped a mirror topic. The tool copies "
            "nothing to a topic with this config."),

@@ -80,6 +80,13 @@ def produce_what_is_odd(side: Side) -> None:
 
 
 @case
+def min_insync_replicas_above_the_replication_factor(side: Side) -> None:
+    side.create_topic("demanding", min_insync_replicas="4")
+    fill(side, "demanding", batch(["v"]))
+    produce(side, "acks all", "demanding", batch(["v"]))
+
+
+@case
 def records_in_every_version(side: Side) -> None:
     side.create_topic("versions")
     fill(side, "versions", batch(["v"]))

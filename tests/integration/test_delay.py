@@ -8,7 +8,9 @@ import pytest
 
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from conftest import show_logs
+from disk import Disk
 from messages import batch
+from operating import create_on, fitness
 from release_build import RELEASED
 from share_consumer import REJECT, Queue
 from test_released import unpack
@@ -267,12 +269,15 @@ def test_printed_times_and_near_misses_wait_until_the_clock_is_advanced(cluster)
     cluster.tool("fault", "clear")
 
 
-def test_a_round_follows_a_corrected_target(cluster):
+def test_a_round_follows_a_corrected_target(make_cluster):
+    cluster = make_cluster(tls=False).start()
+    make(cluster, "wrong1", "mirror.source=elsewhere")
+    make(cluster, "wrong2", "min.insync.replicas=3")
+    cluster.brokers[3].stop()
     brokers = Brokers.of(cluster)
     make(cluster, "right", "cleanup.policy=compact")  # must not hold up records without a key
-    for count, config in enumerate(["mirror.source=elsewhere", "min.insync.replicas=4"], 1):
+    for count in 1, 2:
         later = f"wrong{count}.later"
-        make(cluster, f"wrong{count}", config)
         make(cluster, later, f"delay.target=wrong{count}")
         assert not any(send(cluster, later, [{"value": "job"}]))
         wait_for(lambda later=later: brokers.end_offset(later) == 2, "the announcement")
@@ -301,13 +306,17 @@ def test_a_full_broker_drains_a_chain_and_stays_bounded(make_cluster):
 
 
 def test_a_round_from_before_the_upgrade_is_repeated_as_it_was_announced(make_cluster):
-    cluster = unpack(make_cluster(tls=False), RELEASED / "format4-delay.tar.xz").start()
-    make(cluster, "old", "min.insync.replicas=4", partitions=4)
+    cluster = unpack(make_cluster(tls=False), RELEASED / "format4-delay.tar.xz")
+    disk = Disk(cluster.brokers[3])
+    create_on(cluster.start(), "old", [3], 4)
+    disk.obey("room 0")  # until the restart
+    wait_for(lambda: fitness(cluster.controller(), 3) == "disk_full", "the target refuses records")
     make(cluster, "old.later", "delay.target=old")
     assert not any(send(cluster, "old.later", [{"headers": {"deliver-at": "1"}}] * 8, **{"linger.ms": 1000}))
     wait_for(lambda: Brokers.of(cluster).end_offset("old.later") == 9, "the announcement")
     wait_for(lambda: cluster.tool("cluster", "upgrade", check=False).returncode == 0, "the upgrade")
-    cluster.kill_and_restart().tool("topic", "configure", "old", "min.insync.replicas=2")
+    assert Brokers.of(cluster).end_offset("old", 1) == 0
+    cluster.kill_and_restart()
     assert {(message.partition(), message.headers()[0][0]) for message in read(cluster, "old", 8, 4)} == {(1, "deliver-at")}
 
 

@@ -2,6 +2,7 @@
 import pytest
 from cluster import wait_for
 from messages import Client, batch, error_codes
+from operating import create_on
 
 NOT_ENOUGH_REPLICAS = 19
 PARTITIONS = 100
@@ -33,10 +34,15 @@ def flood(client, producers):
     return errors
 
 
-def test_refusals_count_until_their_topic_is_deleted(broker):
-    broker.cluster.create_topic("wide", PARTITIONS, config="min.insync.replicas=2")
+def test_refusals_count_until_their_topic_is_deleted(make_cluster):
+    cluster = make_cluster(tls=False, shards=1, memory_budget_bytes=64 << 20).start()
+    broker = cluster.brokers[1]
+    create_on(cluster, "wide", [1, 2, 3], PARTITIONS)
+    cluster.tool("topic", "configure", "wide", "min.insync.replicas=3")
+    cluster.brokers[3].stop()
     with Client(broker.kafka_port) as client:
-        assert NOT_ENOUGH_REPLICAS in flood(client, 50)
+        wait_for(lambda: flood(client, 1) == {NOT_ENOUGH_REPLICAS}, "all partitions miss a replica")
+        assert flood(client, 50) == {NOT_ENOUGH_REPLICAS}
     wait_for(lambda: used_bytes(broker) > 250_000, "the refusals count")
     broker.cluster.tool("topic", "delete", "wide", "--yes")
     wait_for(lambda: used_bytes(broker) < 100_000, "their memory is free")

@@ -49,7 +49,6 @@ enum problem {
     MEMORY_FULL,
     MANY_PRODUCERS,
     CONNECTIONS_FULL,
-    TOO_FEW_REPLICAS,
     UNDER_MIN_ISR,
     UNKNOWN_LEADER_RACK,
     FENCED_FROM_ARCHIVE,
@@ -145,8 +144,6 @@ static const struct problem_row {
                           "Find the client that leaks connections, or raise connections_max."},
     [UNKNOWN_LEADER_RACK] = {"unknown_leader_rack", false,
                              "Compare it with the key rack of the brokers."},
-    [TOO_FEW_REPLICAS] = {"too_few_replicas", false,
-                          "Writes with acks=all fail. Lower min.insync.replicas, or add replicas."},
     [UNDER_MIN_ISR] = {"under_min_isr_partitions", false,
                        "Writes with acks=all fail. Start the brokers that are down, or lower "
                        "min.insync.replicas."},
@@ -350,11 +347,6 @@ static void check_broker(struct findings *findings, const struct cluster_view *v
     }
 }
 
-static bool has_too_few_replicas(const struct view_topic *topic)
-{
-    return !topic->is_internal && topic->replication_factor < topic->insync_replicas_min;
-}
-
 /* Returns the first partition with the problem that the HTTP client may see, or NULL. */
 static const struct view_partition *find_example(const struct filtered_view *filtered,
                                                  enum problem problem)
@@ -367,7 +359,6 @@ static const struct view_partition *find_example(const struct filtered_view *fil
              j++) {
             const struct view_partition *partition = &topic->partitions[j];
             if (problem == LEADERLESS               ? partition->leader != 0
-                : problem == TOO_FEW_REPLICAS       ? !has_too_few_replicas(topic)
                 : problem == UNDER_MIN_ISR          ? !partition->is_under_min_isr
                 : problem == PARTITIONS_IN_ONE_RACK ? !partition->needs_one_rack
                                                     : !partition->is_under_replicated) {
@@ -468,12 +459,6 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
                      "too few replicas in sync");
     check_partitions(&findings, filtered, UNDER_MIN_ISR, view->under_min_isr,
                      "fewer replicas in sync than min.insync.replicas");
-    int64_t unwritable = 0;
-    for (size_t i = 0; i < view->topic_count; i++) {
-        unwritable += has_too_few_replicas(&view->topics[i]) ? view->topics[i].partition_count : 0;
-    }
-    check_partitions(&findings, filtered, TOO_FEW_REPLICAS, unwritable,
-                     "fewer replicas than min.insync.replicas");
     if (view->lacks_leader_rack) {
         add_problem(&findings, UNKNOWN_LEADER_RACK, "No broker is in preferred_leader_rack.");
     }

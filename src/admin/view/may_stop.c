@@ -61,7 +61,7 @@ static bool keeps_up(const struct cluster_view *view, const struct view_partitio
 }
 
 static void count_group(const struct cluster_view *view, const struct view_partition *group,
-                        int64_t in_sync_min, struct dependants *all)
+                        struct dependants *all)
 {
     for (uint32_t i = 0; i < group->replica_count; i++) {
         const struct view_broker *broker = view_broker(view, group->replicas[i].broker_id);
@@ -76,7 +76,7 @@ static void count_group(const struct cluster_view *view, const struct view_parti
             awaited = j != i && votes(other) && !stands_in ? other->broker_id : awaited;
         }
         if (broker != NULL && votes(&group->replicas[i])) {
-            int64_t needed = MAX(voters / 2 + 1, in_sync_min);
+            int64_t needed = MAX(voters / 2 + 1, group->in_sync_min);
             bool waits = voters >= 3 && left < MIN(needed, voters - 1);
             struct dependants *found = &all[broker - view->brokers];
             found->unreplicated += needed >= voters;
@@ -104,12 +104,11 @@ void may_stop_judge(const struct cluster_view *view, json_t *document)
 {
     struct dependants *all = memory_allocate_zeroed(view->broker_count * sizeof *all);
     json_t *rows = json_array();
-    count_group(view, &view->controller_group, 0, all);
+    count_group(view, &view->controller_group, all);
     for (size_t i = 0; i < view->topic_count; i++) {
         const struct view_topic *topic = &view->topics[i];
         for (uint32_t j = 0; j < topic->partition_count; j++) {
-            count_group(view, &topic->partitions[j],
-                        topic->is_internal ? 0 : topic->insync_replicas_min, all);
+            count_group(view, &topic->partitions[j], all);
         }
     }
     for (size_t i = 0; i < view->broker_count; i++) {

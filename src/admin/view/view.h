@@ -90,7 +90,8 @@ struct view_partition {
     uint32_t replica_count;
     struct view_replica *replicas;
     bool is_under_replicated;
-    bool is_under_min_isr; /* and has enough replicas */
+    bool is_under_min_isr;
+    uint32_t in_sync_min; /* min.insync.replicas as it binds this partition; 0: not at all */
     bool is_moving;
     bool needs_one_rack; /* for its majority, although the racks allow better */
     const struct survey_broker_response_replica

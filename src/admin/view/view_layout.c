@@ -112,9 +112,10 @@ static void lay_partition(const struct broker_shard *shard, struct cluster_view 
     view->needing_one_rack += partition->needs_one_rack;
     partition->is_under_replicated =
         partition->leader != 0 && reported.in_sync_count < (int32_t)voter_count;
+    partition->in_sync_min = cluster_partition_in_sync_min(known, (uint32_t)in_sync_min);
     partition->is_under_min_isr = partition->is_under_replicated &&
-                                  reported.in_sync_count < in_sync_min &&
-                                  in_sync_min > voter_count / 2 + 1 && in_sync_min <= voter_count;
+                                  reported.in_sync_count < (int32_t)partition->in_sync_min &&
+                                  partition->in_sync_min > voter_count / 2 + 1;
     view->under_min_isr += partition->is_under_min_isr;
 }
 

@@ -359,16 +359,6 @@ static void complete(const struct partition *partition, struct mirror_item *item
     scatter_item_done(&item->head);
 }
 
-/* A topic with fewer replicas than min.insync.replicas takes records with acks=1, so its copy must
- * take them too. */
-static bool needs_insync_replicas(const struct partition *partition)
-{
-    struct replica_group_view view;
-    replica_group_view(partition->group, &view);
-    return topic_check_binds(TOPIC_CHECK_REPLICAS, TOPIC_WRITER_MIRROR) &&
-           partition->rules.insync_replicas_min <= view.member_count;
-}
-
 static enum wire_error check(const struct partition *partition, struct mirror_item *item)
 {
     if (!leads(partition)) {
@@ -390,8 +380,9 @@ static enum wire_error check(const struct partition *partition, struct mirror_it
         return WIRE_ERROR_POLICY_VIOLATION;
     }
     return item->to_offset > log_end(partition)
-               ? partition_check_replicas(partition, needs_insync_replicas(partition),
-                                          &item->message)
+               ? partition_check_replicas(
+                     partition, topic_check_binds(TOPIC_CHECK_REPLICAS, TOPIC_WRITER_MIRROR),
+                     &item->message)
                : WIRE_ERROR_NONE;
 }
 

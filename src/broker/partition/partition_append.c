@@ -171,14 +171,30 @@ static bool timestamps_are_in_bounds(const struct topic_rules *rules,
            is_in_bounds(rules, batch->max_timestamp, now_ms);
 }
 
+/* The metadata gives the cap, because the group lacks a voter while a replica is being replaced. */
+static uint32_t in_sync_min(const struct partition *partition)
+{
+    const struct cluster_topic *topic = NULL;
+    uint32_t number = 0;
+    uint32_t configured = partition->rules.insync_replicas_min;
+    return cluster_group_find(partition->shard->metadata, partition->spec.raft_group_id, &topic,
+                              &number)
+               ? cluster_partition_in_sync_min(&topic->partitions[number], configured)
+               : configured;
+}
+
 /* A majority always flushes before the response.  So min.insync.replicas adds a condition only
  * above the majority: then this many replicas must be in sync when the batch is appended. */
 static bool has_insync_replicas(const struct partition *partition)
 {
     uint32_t min = partition->rules.insync_replicas_min;
-    if (min <= 1 ||
-        leader_table_in_sync(partition->shard->leaders, partition->spec.raft_group_id).count >=
-            min) {
+    if (min <= 1) {
+        return true;
+    }
+    uint32_t in_sync =
+        leader_table_in_sync(partition->shard->leaders, partition->spec.raft_group_id).count;
+    min = in_sync < min ? in_sync_min(partition) : min;
+    if (in_sync >= min) {
         return true;
     }
     struct replica_group_view view;

@@ -135,7 +135,7 @@ static const char *override_of(const struct restore *restore, const struct clust
     const char **value = own != NULL ? &own : &inherited;
     if (strcmp(row->name, INSYNC_CONFIG) == 0 && *value != NULL && factor > 0 &&
         factor < strtol(*value, NULL, 10)) {
-        *value = number_text(restore, factor); /* or the topic would refuse acks=all */
+        *value = number_text(restore, factor); /* or older brokers would refuse acks=all */
     }
     if (own != NULL || inherited == NULL) {
         return own;
