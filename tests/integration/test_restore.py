@@ -10,6 +10,7 @@ import stored_content
 import stored_queues
 from cluster import Cluster, wait_for
 from conftest import show_logs
+from disk import Disk
 from levels import NEWEST, wait_for_level
 from messages import Client, batch
 from restored_loop import KEYS, BackedUpLoop, back_up, destroy
@@ -100,6 +101,26 @@ def test_every_kind_of_stored_content_comes_back(make_cluster, tmp_path):
     restore(new, tmp_path / "archive")
     stored_content.check_content(new.kill_and_restart())
     assert [len(stored_content.replicas(new, topic)[0]) for topic in ("moved", "codecs")] == [2, 3]
+
+
+@pytest.mark.parametrize("way", ["restore", "mirror"])
+def test_open_transactions_are_aborted_when_the_command_ends(make_cluster, tmp_path, way):
+    old = make_cluster(archive_url=f"file://{tmp_path}/archive", **SMALL).start()
+    brokers = Brokers.of(old)
+    create_topic(brokers, "orders")
+    Producer(brokers, "open").init().send("orders", ["open"])
+    succeed(produce(brokers, "orders", batch(["behind"])))
+    new = make_cluster(**SMALL)
+    disk = Disk(new.brokers[1])
+    new.start()
+    disk.obey("delay sync 100")
+    if way == "restore":
+        back_up(old)
+        restore(new, tmp_path / "archive", "--topic", "orders")
+    else:
+        new.tool("mirror", "run", "--from", old.bootstrap, "--exit")
+        new.tool("mirror", "promote", "orders", "--force")
+    assert Brokers.of(new).read("orders") == ["behind"]
 
 
 def test_transactions_and_commits_are_those_of_the_cut(make_cluster, tmp_path):

@@ -33,6 +33,37 @@ int16_t mirror_topic_promote(struct admin_client *admin, const char *name)
     return configs_change_topic(admin, name, removals, 2);
 }
 
+void mirror_topics_await_aborts(struct admin_client *admin, const struct partition_set *partitions,
+                                const struct offset_range *ranges)
+{
+    int64_t deadline_ms = leaders_long_wait(admin).deadline_ms;
+    struct partition_set waiting = {0};
+    for (int32_t i = 0; i < partitions->count; i++) {
+        if (ranges[i].end > 0) {
+            partition_set_add(admin, &waiting, partitions->items[i]);
+        }
+    }
+    int64_t *stable_offsets;
+    while (waiting.count > 0 && partitions_list_stable(admin, &waiting, &stable_offsets)) {
+        int32_t count = 0;
+        for (int32_t i = 0; i < waiting.count; i++) {
+            int32_t position = partition_set_find(partitions, waiting.items[i]);
+            if (partition_is_blocked(ranges[position], stable_offsets[i])) {
+                waiting.items[count++] = waiting.items[i];
+            }
+        }
+        waiting.count = count;
+        if (count > 0 && !admin_refresh(admin, deadline_ms)) {
+            break;
+        }
+    }
+    if (waiting.count > 0) {
+        tool_fail("%s: consumers with read_committed wait until the leaders have aborted the open "
+                  "transactions",
+                  waiting.items[0]->topic->name);
+    }
+}
+
 /* ---- Appends ---- */
 
 struct mirror_append mirror_append_nothing(const struct admin_partition *partition,

@@ -23,6 +23,11 @@ int16_t mirror_topic_create(struct admin_client *admin, const char *name, const 
                             const struct config_change *configs, int32_t config_count);
 /* Makes the topic an ordinary one.  A second call changes nothing. */
 int16_t mirror_topic_promote(struct admin_client *admin, const char *name);
+/* Waits until the leaders have aborted the transactions that were open at the promotion.  ranges:
+ * from before it; an unknown one is skipped.  Only warns after --timeout-ms, because the leaders go
+ * on by themselves. */
+void mirror_topics_await_aborts(struct admin_client *admin, const struct partition_set *partitions,
+                                const struct offset_range *ranges);
 
 /* ---- Appends ---- */
 

@@ -357,6 +357,15 @@ static struct mirror_logs logs_of(struct admin_client *admin, const struct topic
     return logs;
 }
 
+static void copy_ranges(const struct mirror_logs *logs, const struct admin_topic *topic,
+                        struct offset_range *ranges)
+{
+    for (int32_t i = 0; i < topic->partition_count; i++) {
+        int32_t position = partition_set_find(&logs->partitions, &topic->partitions[i]);
+        ranges[position] = logs->ranges[position];
+    }
+}
+
 static int promote(struct admin_client *admin, const struct topic_list *topics)
 {
     const struct mirrors mirrors = {.configs = configs_of_topics(admin, topics)};
@@ -367,6 +376,8 @@ static int promote(struct admin_client *admin, const struct topic_list *topics)
     const struct mirror_logs logs = logs_of(admin, topics);
     int status =
         mirror_fit_commits(admin, &logs, keeps_origins).has_failed ? TOOL_FAILED : TOOL_DONE;
+    struct offset_range *promoted =
+        admin_allocate(admin, (size_t)logs.partitions.count, sizeof *promoted);
     json_t *rows = json_array();
     for (int32_t i = 0; i < topics->count; i++) {
         const char *name = topics->items[i]->name;
@@ -376,8 +387,12 @@ static int promote(struct admin_client *admin, const struct topic_list *topics)
         } else {
             json_array_append_new(
                 rows, json_pack("{so ss}", "topic", tool_json_text(name), "result", "promoted"));
+            if (origin_of(admin, &mirrors, topics->items[i]) != NULL) {
+                copy_ranges(&logs, topics->items[i], promoted);
+            }
         }
     }
+    mirror_topics_await_aborts(admin, &logs.partitions, promoted);
     if (json_array_size(rows) == 0 && status == TOOL_DONE) {
         status = tool_fail("there is no mirror topic to promote");
     }

@@ -278,8 +278,22 @@ bool restore_create_topics(struct restore *restore)
 
 /* ---- Promotion ---- */
 
+static bool needs_promotion(const struct restore *restore, const struct restored_topic *topic)
+{
+    return topic->exists || !restore->is_promoting;
+}
+
 bool restore_promote(struct restore *restore)
 {
+    struct admin_client *admin = restore->admin;
+    struct partition_set partitions = {0};
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        const struct restored_topic *topic = find_restored(restore, admin->topics[i].name);
+        if (topic != NULL && needs_promotion(restore, topic)) {
+            partition_set_add_topic(admin, &partitions, &admin->topics[i]);
+        }
+    }
+    const struct offset_range *ranges = partitions_try_ranges(admin, &partitions, NULL);
     const struct config_change note = {MIRROR_ERROR_CONFIG, PROMOTING_NOTE};
     if (restore->topic_count > 1) {
         const char *last = restore->topics[restore->topic_count - 1].name;
@@ -290,11 +304,12 @@ bool restore_promote(struct restore *restore)
     for (int32_t i = 0; i < restore->topic_count; i++) {
         const struct restored_topic *topic = &restore->topics[i];
         progress_show("promoting topic %d of %d", i + 1, restore->topic_count);
-        if ((topic->exists || !restore->is_promoting) &&
+        if (needs_promotion(restore, topic) &&
             !restore_is_done(restore, topic->name,
                              mirror_topic_promote(restore->admin, topic->name))) {
             return false;
         }
     }
+    mirror_topics_await_aborts(admin, &partitions, ranges);
     return true;
 }
