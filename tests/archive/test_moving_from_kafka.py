@@ -342,3 +342,26 @@ def test_odd_batches_of_kafka_are_copied(move):
     assert move.ours.read("no-epoch") == ["before", "a", "after"]
     assert mirrored.read(move.ours, "same-offsets") == {0: "before", 1: "a", 2: "b", 3: "after"}
     assert move.step(STEPS[2]).count("equal") == 2
+
+
+def test_a_source_without_its_last_batches_is_compared(move):
+    """An older Kafka's cleaner leaves such files. The target may keep a tombstone that the source lacks, but no value."""
+    sizes = {}
+    for topic, last in ("cleaned", None), ("robbed", "value"):
+        move.create(topic, config="cleanup.policy=compact")
+        move.write(topic, "kept", key=b"first")
+        (segment,) = (move.kafka.directory / "data1" / f"{topic}-0").glob("*.log")
+        sizes[segment] = segment.stat().st_size
+        producer = Producer({"bootstrap.servers": move.old, "log_level": 0})
+        producer.produce(topic, last, "last")
+        assert producer.flush(PATIENCE_SECONDS) == 0
+    move.cluster.tool("mirror", "run", "--from", move.old, "--exit")
+    move.kafka.kill()
+    for segment, size in sizes.items():
+        os.truncate(segment, size)
+        segment.with_name(f"{2:020}.log").touch()
+    move.kafka.start()
+    assert [move.theirs.end_offset(topic) for topic in ("cleaned", "robbed")] == [2, 2]
+    result = move.cluster.tool("mirror", "verify", "--from", move.old, "-o", "json", check=False)
+    assert [row["result"] for row in json.loads(result.stdout)] == ["equal", "different"], result.stderr
+    move.cluster.tool("mirror", "promote", "cleaned", "--from", move.old)

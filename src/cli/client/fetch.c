@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #define RESPONSE_BYTES_MAX (16 << 20)
+#define EMPTY_RESPONSES_MIN 3
 #define WAIT_MS_MAX 500
 
 /* ---- One request ---- */
@@ -61,6 +62,8 @@ struct reader {
     const struct fetch_start *starts;
     fetch_receiver *receive;
     void *context;
+    uint8_t
+        *empty_counts; /* for each partition: the responses in a row that showed no batch left */
 };
 
 /* The code is retriable, so leaders_try() asks again. */
@@ -82,6 +85,15 @@ static struct partition_error take_data(const struct reader *reader, int32_t pos
         return (struct partition_error){.code = WIRE_ERROR_OFFSET_OUT_OF_RANGE};
     }
     return not_sent;
+}
+
+/* Kafka always has room for the first batch of a response. */
+static bool shows_no_batch_left(const struct fetch_start *start,
+                                const struct fetch_response_partition_data *data, bool has_room)
+{
+    return has_room && data->records.length <= 0 && data->preferred_read_replica < 0 &&
+           start->offset < start->compacted_end_offset &&
+           start->compacted_end_offset <= data->high_watermark;
 }
 
 static bool request_batches(struct admin_client *admin, const struct leader_part *part,
@@ -109,6 +121,7 @@ static bool request_batches(struct admin_client *admin, const struct leader_part
     for (int32_t i = 0; i < fetch.count; i++) {
         part->errors[part->positions[i]] = not_sent; /* a throttled response has no partitions */
     }
+    bool has_room = response.throttle_time_ms == 0;
     for (int32_t i = 0; i < response.responses_count; i++) {
         const struct fetch_response_fetchable_topic_response *topic = &response.responses[i];
         for (int32_t j = 0; j < topic->partitions_count; j++) {
@@ -117,7 +130,14 @@ static bool request_batches(struct admin_client *admin, const struct leader_part
                                                    data->error_code);
             if (position >= 0 && data->error_code == WIRE_ERROR_NONE) {
                 part->errors[position] = take_data(reader, position, data);
+                uint8_t *count = &reader->empty_counts[position];
+                *count =
+                    shows_no_batch_left(&reader->starts[position], data, has_room) ? *count + 1 : 0;
+                if (*count == EMPTY_RESPONSES_MIN) {
+                    part->errors[position] = (struct partition_error){.code = WIRE_ERROR_NONE};
+                }
             }
+            has_room &= data->records.length <= 0;
         }
     }
     return true;
@@ -127,6 +147,8 @@ void fetch_batches(struct admin_client *admin, const struct partition_set *parti
                    const struct fetch_start *starts, struct leaders_wait wait,
                    fetch_receiver *receive, void *context, struct partition_error *errors)
 {
-    struct reader reader = {starts, receive, context};
+    struct reader reader = {starts, receive, context,
+                            memory_allocate_zeroed((size_t)partitions->count)};
     leaders_try(admin, partitions, wait, request_batches, &reader, errors);
+    memory_free(reader.empty_counts);
 }

@@ -19,6 +19,9 @@
 struct fetch_start {
     int64_t offset;
     int32_t bytes_max; /* the first batch comes even if it is larger */
+    /* The log's end, if compaction may have left no batch up to there; else 0.  Only for a log of
+     * Apache Kafka without remote segments. */
+    int64_t compacted_end_offset;
 };
 
 /* Gets at least one whole batch, in the client's present response.  position: in the set. */
@@ -26,7 +29,8 @@ typedef void fetch_receiver(void *context, int32_t position, struct wire_bytes b
 
 /* Asks until each partition has either batches or an error.  A response without records proves
  * nothing: the broker may be downloading them, throttling the client, or out of room.  An offset at
- * or beyond the high watermark gets OFFSET_OUT_OF_RANGE. */
+ * or beyond the high watermark gets OFFSET_OUT_OF_RANGE.  With compacted_end_offset, a partition
+ * ends with neither after several empty responses in a row that have none of these reasons. */
 void fetch_batches(struct admin_client *admin, const struct partition_set *partitions,
                    const struct fetch_start *starts, struct leaders_wait wait,
                    fetch_receiver *receive, void *context, struct partition_error *errors);

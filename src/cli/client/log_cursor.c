@@ -63,13 +63,17 @@ static void confirm_deletion(struct log_cursor *cursor)
 static void fetch(struct log_cursor *cursor, struct leaders_wait wait)
 {
     const struct partition_set one = partition_set_of(&cursor->partition);
-    const struct fetch_start start = {cursor->next_offset, cursor->fetch_bytes};
+    const struct fetch_start start = {cursor->next_offset, cursor->fetch_bytes,
+                                      cursor->may_lack_end ? cursor->end_offset : 0};
+    log_cursor_close(cursor);
     struct partition_error error;
     fetch_batches(cursor->admin, &one, &start, wait, keep_response, cursor, &error);
     if (error.code == WIRE_ERROR_OFFSET_OUT_OF_RANGE) {
         confirm_deletion(cursor);
     } else if (!partition_check_error(cursor->admin, cursor->partition, error)) {
         cursor->state = LOG_CURSOR_FAILED;
+    } else if (cursor->response == NULL) {
+        cursor->next_offset = cursor->end_offset; /* compaction has removed the rest */
     }
 }
 

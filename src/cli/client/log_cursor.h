@@ -2,7 +2,7 @@
  *
  * log_cursor.h -- reads a range of offsets of one partition, with read_uncommitted.
  *
- * A cursor ends in one of three ways, and never because a response was empty.  It waits for
+ * A cursor ends in one of three ways, and never because one response was empty.  It waits for
  * elections, downloads and quotas, for up to --timeout-ms at each fetch.  The cursor keeps its
  * response, so its owner may send other requests between two steps.
  *
@@ -27,6 +27,7 @@ struct log_cursor {
     int64_t next_offset;      /* where another cursor would go on */
     int64_t batch_end_offset; /* behind the present batch, at most the end of the range */
     struct records records;   /* has the present batch, record and message */
+    bool may_lack_end;        /* the owner may set this; see compacted_end_offset in fetch.h */
     /* Private: */
     struct admin_client *admin;
     int64_t end_offset;

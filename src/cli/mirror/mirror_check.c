@@ -103,7 +103,7 @@ static struct lookup lookup_new(struct admin_client *side)
 static void lookup_add(struct lookup *lookup, const struct admin_partition *partition,
                        int64_t offset, int32_t batch_bytes)
 {
-    lookup->starts[lookup->partitions.count] = (struct fetch_start){offset, batch_bytes};
+    lookup->starts[lookup->partitions.count] = (struct fetch_start){offset, batch_bytes, 0};
     partition_set_add(lookup->side, &lookup->partitions, partition);
 }
 
@@ -149,6 +149,10 @@ static void compare_last_records(struct mirror *mirror)
         const struct last_record *our = lookup_result(mirror, &ours, at);
         if (our != NULL && our->offset >= at->source_start_offset) {
             lookup_add(&theirs, at->from, our->offset, our->batch_bytes);
+            if (mirror_may_lack_end(mirror, at->topic)) {
+                theirs.starts[theirs.partitions.count - 1].compacted_end_offset =
+                    at->source_end_offset;
+            }
         }
     }
     lookup_fetch(&theirs);

@@ -27,7 +27,8 @@ struct side {
     const struct admin_partition *partition;
     struct offset_range log;
     struct log_cursor cursor;
-    struct buf *renumbered;  /* the present batch as the mirror copies it, or NULL */
+    struct buf *renumbered; /* the present batch as the mirror copies it, or NULL */
+    bool may_lack_end;
     bool is_at_record;       /* false before the batch's first record */
     int64_t offset;          /* of the record, or else of the batch; INT64_MAX at the end */
     struct map transactions; /* producer id -> its open transaction */
@@ -114,6 +115,7 @@ static void seek(struct side *side, int64_t offset)
     log_cursor_close(&side->cursor);
     log_cursor_open(&side->cursor, side->admin, side->partition,
                     (struct offset_range){offset, side->log.end}, MIRROR_FETCH_BYTES);
+    side->cursor.may_lack_end = side->may_lack_end;
     next_batch(side);
 }
 
@@ -464,6 +466,7 @@ struct mirror_compared mirror_compare(struct mirror *mirror,
                                 .differing_offset = -1,
                                 .sides = {{.admin = &mirror->source, .partition = partition->from},
                                           {.admin = mirror->target, .partition = partition->to}}};
+        comparison.sides[0].may_lack_end = mirror_may_lack_end(mirror, partition->topic);
         outcome = compare(&comparison);
         free_comparison(&comparison);
     } while (outcome == OUTCOME_OVERTAKEN);

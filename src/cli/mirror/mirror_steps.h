@@ -186,4 +186,12 @@ static inline bool mirror_partition_is_copied(const struct mirror_partition *par
     return partition->is_checked && partition->topic->is_copied;
 }
 
+/* An older Kafka's compaction can leave no batch at the end of a log.  Flotilla keeps an empty one.
+ */
+static inline bool mirror_may_lack_end(const struct mirror *mirror,
+                                       const struct mirror_topic *topic)
+{
+    return topic->is_compacted && mirror->source.level_max <= 0;
+}
+
 #endif

@@ -58,6 +58,7 @@ static struct leader {
     enum trouble trouble;
     int64_t troubled_from; /* the lowest fetch offset that meets the trouble */
     int period;            /* each so many fetches, one is served well; 0: none */
+    bool may_lack_end;
     int fetch_count;
     int message_count; /* of the tool */
     int64_t now_ms;
@@ -133,8 +134,8 @@ static bool serve_fetch(struct wire_cursor *body, int16_t version, struct wire_w
     enum trouble trouble = is_spared ? NO_TROUBLE : leader.trouble;
 
     uint8_t bytes[LOG_BYTES_MAX];
-    struct fetch_response_partition_data data = {.high_watermark = leader.log.end,
-                                                 .records.data = bytes};
+    struct fetch_response_partition_data data = {
+        .high_watermark = leader.log.end, .preferred_read_replica = -1, .records.data = bytes};
     if (trouble == FALSE_OUT_OF_RANGE || offset < leader.log.start || offset > leader.log.end) {
         data.error_code = WIRE_ERROR_OFFSET_OUT_OF_RANGE;
     } else if (trouble == ELECTION) {
@@ -294,6 +295,7 @@ static int64_t read_range(struct offset_range range, int32_t fetch_bytes,
     struct log_cursor cursor;
     int64_t offset = range.start;
     log_cursor_open(&cursor, &client, &partition, range, fetch_bytes);
+    cursor.may_lack_end = leader.may_lack_end;
     for (const struct message *message; (message = log_cursor_next(&cursor)) != NULL; offset++) {
         struct offset_range log;
         assert_true(partition_list_range(&client, &partition, &log)); /* replaces the response */
@@ -340,6 +342,19 @@ static void trouble_that_lasts_is_a_failure(void **state)
             assert_int_equal(leader.now_ms, trouble < DENIED ? TIMEOUT_MS : 0);
         }
     }
+}
+
+static void only_lasting_empty_responses_show_a_compacted_end(void **state)
+{
+    (void)state;
+    const struct offset_range log = {0, END};
+    for (enum trouble trouble = DOWNLOADING; trouble < TROUBLES; trouble++) {
+        leader = (struct leader){.log = log, .trouble = trouble, .may_lack_end = true};
+        leader.troubled_from = trouble == DOWNLOADING ? END - 1 : batches[0].end;
+        read_range(log, 1, trouble == DOWNLOADING ? LOG_CURSOR_COMPLETE : LOG_CURSOR_FAILED);
+    }
+    leader = (struct leader){.log = log, .trouble = DOWNLOADING, .period = 3, .may_lack_end = true};
+    read_range(log, 1, LOG_CURSOR_COMPLETE);
 }
 
 static void offsets_below_the_start_of_the_log_are_deleted(void **state)
@@ -391,6 +406,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_range_is_complete_after_trouble_that_passes),
         cmocka_unit_test(trouble_that_lasts_is_a_failure),
+        cmocka_unit_test(only_lasting_empty_responses_show_a_compacted_end),
         cmocka_unit_test(offsets_below_the_start_of_the_log_are_deleted),
         cmocka_unit_test(offsets_behind_a_truncated_log_are_deleted),
         cmocka_unit_test(the_walk_by_batches_shows_markers_and_empty_batches),
