@@ -48,6 +48,9 @@ static void allow_configured(struct io_sandbox_paths *paths, const struct broker
     for (size_t i = 0; i < config->listener_count; i++) {
         const struct listener_config *listener = &config->listeners[i];
         io_sandbox_allow_port(paths, listener->port);
+        if (listener->port == 0 && i < config->client_listener_count) {
+            io_sandbox_allow_ephemeral_ports(paths); /* all shards bind the port of the first */
+        }
         io_sandbox_allow_replaceable(paths, listener->tls_certificate);
         io_sandbox_allow_replaceable(paths, listener->tls_key);
         io_sandbox_allow_replaceable(paths, listener->tls_ca);

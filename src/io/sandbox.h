@@ -43,6 +43,8 @@ void io_sandbox_allow(struct io_sandbox_paths *paths, const char *path,
 /* Allows reading a file and any file that replaces it.  The kernel knows files by inode, so this
  * allows the directory of the file and, for a symbolic link, that of its target. */
 void io_sandbox_allow_replaceable(struct io_sandbox_paths *paths, const char *path);
+/* Allows naming each port that the kernel may choose, so that further sockets can share it. */
+void io_sandbox_allow_ephemeral_ports(struct io_sandbox_paths *paths);
 /* Allows listening on a TCP port; 0: on ports that the kernel chooses. */
 void io_sandbox_allow_port(struct io_sandbox_paths *paths, uint16_t port);
 /* Forbids all other files and, from Linux 6.7 on, ports.  Directories can still be listed. */

@@ -17,6 +17,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#define EPHEMERAL_PORTS_DEFAULT "32768 60999"
+
 /* The versions of Landlock that added something.  Debian 12's headers end with version 2. */
 #define VERSION_RENAME 2
 #define VERSION_TRUNCATE 3
@@ -105,6 +107,22 @@ void io_sandbox_allow_replaceable(struct io_sandbox_paths *paths, const char *pa
     io_sandbox_allow(paths, dirname(copy), IO_SANDBOX_READ);
     snprintf(copy, sizeof copy, "%s", path);
     io_sandbox_allow(paths, dirname(copy), IO_SANDBOX_READ);
+}
+
+void io_sandbox_allow_ephemeral_ports(struct io_sandbox_paths *paths)
+{
+    char text[32] = "";
+    int descriptor = open("/proc/sys/net/ipv4/ip_local_port_range", O_RDONLY | O_CLOEXEC);
+    bool is_read = descriptor >= 0 && read(descriptor, text, sizeof text - 1) > 0;
+    if (descriptor >= 0) {
+        close(descriptor);
+    }
+    char *rest = NULL;
+    long first = strtol(is_read ? text : EPHEMERAL_PORTS_DEFAULT, &rest, 10);
+    long last = strtol(rest, NULL, 10);
+    for (long port = first; port <= last; port++) {
+        io_sandbox_allow_port(paths, (uint16_t)port);
+    }
 }
 
 void io_sandbox_allow_port(struct io_sandbox_paths *paths, uint16_t port)

@@ -186,3 +186,9 @@ def test_a_strict_broker_follows_a_secret_that_kubernetes_replaces(make_cluster)
     shutil.rmtree(mount / "..first")
     cluster.brokers[1].process.send_signal(signal.SIGHUP)
     wait_for(lambda: served_serial() == second, "the renewed certificate")
+
+
+def test_shards_share_a_port_that_the_kernel_chooses(make_cluster):
+    cluster = start_strictly(make_cluster(size=1, tls=False, shards=2, kafka_listener="127.0.0.1:0"))
+    (told,) = cluster.brokers[1].status("/v1/cluster")["brokers"]
+    cluster.tool("topic", "create", "reached", "--brokers", told["kafka"])
