@@ -12,6 +12,7 @@
 #include "daemon/topic_rules_page.h"
 #include "help/completion.h"
 #include "help/roff.h"
+#include "help/wrap.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -55,7 +56,7 @@ static void print_help(void)
         printf("  %s %-*s %s\n", flags[i].name, 20 - (int)strlen(flags[i].name), flags[i].value,
                flags[i].text);
     }
-    puts("\n" KEYS_AS_FLAGS "\n");
+    wrap_print(stdout, 0, 0, "\n" KEYS_AS_FLAGS "\n");
     for (size_t i = 0; i < config_row_count(); i++) {
         const struct config_row *row = config_row_at(i);
         const char *subject = config_row_subject(row);
@@ -63,9 +64,12 @@ static void print_help(void)
         if (subject != NULL) {
             printf("%s%s:\n", i == 0 ? "" : "\n", subject);
         }
-        printf("  --%s (%s; default: %s)\n      %s\n", row->name,
-               config_row_allowed(row, allowed, sizeof allowed),
-               *row->default_text != 0 ? row->default_text : "empty", row->text);
+        char head[512];
+        snprintf(head, sizeof head, "  --%s (%s; default: %s)", row->name,
+                 config_row_allowed(row, allowed, sizeof allowed),
+                 *row->default_text != 0 ? row->default_text : "empty");
+        wrap_print(stdout, 0, 4, head);
+        wrap_print(stdout, printf("      "), 6, row->text);
     }
 }
 

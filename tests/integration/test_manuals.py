@@ -41,6 +41,14 @@ def test_the_manual_of_the_tool_has_every_command_with_its_options_and_examples(
             assert " ".join(line.split()) in page
 
 
+def test_every_help_fits_100_columns():
+    texts = [output(BUILD / program, "--help") for program in ("flotilla", "flotillad")]
+    commands = set(re.findall(r"^  ([a-z]+(?: [a-z-]+)?) +[A-Z]", texts[0], re.M))
+    groups = {command.split()[0] for command in commands}
+    texts += [output(BUILD / "flotilla", *words.split(), "--help") for words in commands | groups]
+    assert [line for text in texts for line in text.splitlines() if len(line) > 100] == []
+
+
 def test_the_manuals_of_the_broker_have_every_flag_and_key():
     pages = shown("flotillad", "--help-manual") + shown("flotillad", "--help-config-manual")
     names = re.findall(r"^  --(\w+)", output(BUILD / "flotillad", "--help"), re.M)

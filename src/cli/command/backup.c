@@ -337,7 +337,7 @@ const struct tool_command command_backup_create = {
     .group = "backup",
     .name = "create",
     .usage = "",
-    .text = "Makes a consistent back-up of the cluster in its archive, and waits for it.",
+    .text = "Makes a consistent back-up in the cluster's archive, and waits for it.",
     .details = "The brokers need archive_url.  They upload only what earlier back-ups lack,\n"
                "and go on when the tool is interrupted.",
     .options = TOOL_OPTIONS({"--full", 0, NULL, "upload everything again"}),

@@ -193,7 +193,7 @@ const struct tool_command command_cluster_upgrade = {
     .group = "cluster",
     .name = "upgrade",
     .usage = "",
-    .text = "Raises the feature levels, which turn on the newest formats and protocols.",
+    .text = "Raises the feature levels, which enable the newest formats and protocols.",
     .details = "Every broker must be running, with a build that supports the level.\n"
                "Older builds cannot be started afterwards.\n"
                "A feature is " FEATURE_NAMES ".",

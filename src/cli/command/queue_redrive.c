@@ -60,7 +60,7 @@ const struct tool_command command_queue_redrive = {
     .group = "queue",
     .name = "redrive",
     .usage = "QUEUE",
-    .text = "Sends the dead letters of a queue back to their partitions as new messages.",
+    .text = "Sends a queue's dead letters back to their partitions as new messages.",
     .details = "Each letter goes back once: the consumer group QUEUE.redrive keeps the place.\n"
                "Other readers of the topic get the messages again too.",
     .options =

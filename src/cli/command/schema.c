@@ -435,7 +435,7 @@ const struct tool_command command_schema_configure = {
     .group = "schema",
     .name = "configure",
     .usage = "[SUBJECT]",
-    .text = "Sets the compatibility level of a subject, and prints the config in force.",
+    .text = "Sets a subject's compatibility level, and prints the config in force.",
     .details = "A level is NONE, or BACKWARD, FORWARD or FULL with or without _TRANSITIVE.",
     .options =
         TOOL_OPTIONS({"--compatibility", 0, "LEVEL", "the level that new versions must pass"},

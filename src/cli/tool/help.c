@@ -5,6 +5,7 @@
 #include "cli/tool/help.h"
 
 #include "cli/tool/shared_options.h"
+#include "help/wrap.h"
 
 #include <string.h>
 
@@ -34,8 +35,11 @@ static void print_options(FILE *out, const struct tool_option *rows)
 
 static void print_usage(FILE *out, const char *before, const struct tool_command *command)
 {
-    fprintf(out, "%s%s%s%s%s\n", before, help_words(command).text, *command->usage != 0 ? " " : "",
-            command->usage, command->options != NULL ? " [OPTIONS]" : "");
+    char line[512];
+    snprintf(line, sizeof line, "%s%s%s%s%s", before, help_words(command).text,
+             *command->usage != 0 ? " " : "", command->usage,
+             command->options != NULL ? " [OPTIONS]" : "");
+    wrap_print(out, 0, (int)strlen(before), line);
 }
 
 void help_print_commands(FILE *out, const struct tool_command *const *commands, const char *group)
@@ -65,7 +69,7 @@ void help_print_command(FILE *out, const struct tool_command *command)
     print_usage(out, "Usage: flotilla ", command);
     fprintf(out, "\n%s\n", command->text);
     if (command->details != NULL) {
-        fprintf(out, "%s\n", command->details);
+        wrap_print(out, 0, 0, command->details);
     }
     if (command->alias != NULL) {
         fprintf(out, "Also: flotilla %s %s\n", command->group, command->alias);
