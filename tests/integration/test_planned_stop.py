@@ -6,9 +6,12 @@ import time
 
 import pytest
 
+from cluster import wait_for
 from messages import Client
+from operating import create_on, may_stop
+from transactional import first_error
 
-NOT_COORDINATOR, NOT_CONTROLLER = 16, 41
+NOT_COORDINATOR, NOT_CONTROLLER, PREFERRED_LEADER_NOT_AVAILABLE, ELECTION_NOT_NEEDED = 16, 41, 80, 84
 
 
 @pytest.fixture
@@ -77,3 +80,26 @@ def test_a_topic_is_created_if_and_only_if_its_client_hears_so(make_cluster, dis
     client = Client(cluster.controller().kafka_port)
     topics = {row["name"] for row in client.ask("metadata", 12, topics=None)["topics"]}
     assert topics == {name for name, error in errors.items() if error == 0}
+
+
+@pytest.mark.parametrize("distance", [0, 1], ids=["the controller leader stops", "another broker stops"])
+def test_a_stopping_broker_answers_its_own_election_and_gets_no_new_replicas(make_cluster, distance):
+    cluster = make_cluster(tls=False).start()
+    numbers = [(cluster.controller().number - 1 + distance + step) % 3 + 1 for step in range(3)]
+    stopped = cluster.brokers[numbers[0]]
+    create_on(cluster, "t", numbers)
+    wait_for(lambda: len(may_stop(stopped)) == 3 and cluster.leader_of("t") is stopped, "the preferred leader leads")
+    with Client(stopped.kafka_port) as client:
+        def election():
+            error = first_error(client.ask("elect_leaders", 2, timeout_ms=60000, topic_partitions=[{"topic": "t", "partitions": [0]}]))
+            return error not in (ELECTION_NOT_NEEDED, NOT_CONTROLLER) and error
+        assert not election()
+        stopped.is_wanted = False
+        stopped.process.send_signal(signal.SIGTERM)
+        assert wait_for(election, "the end of an election") == PREFERRED_LEADER_NOT_AVAILABLE
+    with Client(cluster.brokers[numbers[1]].kafka_port) as client:
+        assert not first_error(client.ask("create_topics", 7, timeout_ms=60000, topics=[
+            {"name": "new", "num_partitions": 3, "replication_factor": 2}]))
+        (topic,) = client.ask("metadata", 9, topics=[{"name": "new"}])["topics"]
+    assert {number for row in topic["partitions"] for number in row["replica_nodes"]} == set(numbers[1:])
+    assert stopped.stop() == 0
