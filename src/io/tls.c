@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/trace.h"
 #include "io/tls_files.h"
 #include "io/tls_internal.h"
 #include "io/tls_outgoing.h"
@@ -319,6 +320,11 @@ static bool tls_read_files(struct io_tls *tls, const struct io_tls_options *opti
         return tls_explain(error, error_size, "certificate", options->certificate_path, fault);
     }
     tls_use(tls, context);
+    if (options->ca_path != NULL && io_tls_file_has_skipped_blocks(options->ca_path)) {
+        trace_warn("A block of %s cannot be read, so its certificate or revocation list has no "
+                   "effect: replace the file",
+                   options->ca_path);
+    }
     return true;
 }
 

@@ -14,6 +14,7 @@
 #include <openssl/pkcs12.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define EXAMINED_BYTES_MAX (1024 * 1024)
@@ -115,6 +116,54 @@ const char *io_tls_file_fault(const char *path, enum io_tls_file_kind kind)
     memory_free(text);
     ERR_clear_error();
     return fault != NULL ? fault : otherwise;
+}
+
+/* ---- Blocks that OpenSSL skips ---- */
+
+/* A block may have lost its first or its last line, or end inside the first. */
+static int count_written_blocks(BIO *file)
+{
+    char line[256];
+    int count = 0;
+    bool is_open = false;
+    while (BIO_gets(file, line, sizeof line) > 0) {
+        if (line[0] == '#' || strstr(line, "KEY-----") != NULL ||
+            strstr(line, "PARAMETERS-----") != NULL) {
+            continue;
+        }
+        bool begins = strstr(line, "-----B") != NULL;
+        bool ends = strstr(line, "-----END") != NULL;
+        count += begins || (ends && !is_open);
+        is_open = begins || (is_open && !ends);
+    }
+    OPENSSL_cleanse(line, sizeof line);
+    return count;
+}
+
+static int count_readable_blocks(BIO *file)
+{
+    STACK_OF(X509_INFO) *blocks =
+        PEM_X509_INFO_read_bio(file, NULL, io_tls_refuse_passphrase, NULL);
+    int count = 0;
+    for (int i = 0; i < sk_X509_INFO_num(blocks); i++) {
+        const X509_INFO *block = sk_X509_INFO_value(blocks, i);
+        count += (block->x509 != NULL) + (block->crl != NULL);
+    }
+    sk_X509_INFO_pop_free(blocks, X509_INFO_free);
+    return count;
+}
+
+bool io_tls_file_has_skipped_blocks(const char *path)
+{
+    struct stat status; /* a pipe can be read only once */
+    BIO *file =
+        stat(path, &status) == 0 && S_ISREG(status.st_mode) ? BIO_new_file(path, "re") : NULL;
+    int written = file != NULL ? count_written_blocks(file) : 0;
+    bool has_skipped =
+        written > 0 && BIO_seek(file, 0) == 0 && count_readable_blocks(file) < written;
+    BIO_free(file);
+    ERR_clear_error();
+    return has_skipped;
 }
 
 /* ---- A certificate and its key ---- */

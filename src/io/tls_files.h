@@ -20,6 +20,9 @@ bool io_tls_load_identity(SSL_CTX *context, const char *certificate_path, const 
 /* A callback for passphrases that has none.  OpenSSL's own would ask on the terminal. */
 int io_tls_refuse_passphrase(char *text, int size, int is_writing, void *unused);
 
+/* Returns true when a file of CA certificates has more blocks than OpenSSL takes from it.  Keys,
+ * parameters and lines that begin with # do not count. */
+bool io_tls_file_has_skipped_blocks(const char *path);
 /* Returns the cause for which OpenSSL has just refused the file, as a static text. */
 const char *io_tls_file_fault(const char *path, enum io_tls_file_kind kind);
 /* Returns the oldest error of the thread's OpenSSL queue as text; "unknown error" when the queue is

@@ -323,3 +323,22 @@ def test_the_tool_names_the_form_of_an_unfit_file_too(tmp_path, way):
             result = subprocess.run(tool_words(way, address, *options), capture_output=True, text=True, check=False,
                                     timeout=PATIENCE_SECONDS)
         assert (result.returncode, f"{key}: the file is DER" in result.stderr) == (1, True), result.stderr
+
+
+def test_skipped_blocks_of_the_authorities_are_warned_of(make_cluster, tmp_path):
+    authority = CertificateAuthority(tmp_path)
+    good, revoked = authority.listener_keys(), authority.revocation_list(authority.issue("gone"))
+    tails = {"whole": b"# -----BEGIN a remark\n" + revoked + key_text(authority.key) + authority.pem,
+             "cut": revoked[:15], "headless": revoked[30:], "indented": b" " + revoked.replace(b"\n", b"\n "),
+             "unknown": revoked.replace(b"X509 CRL", b"CRL")}
+    files = {name: replace_file(tmp_path / name, authority.pem + tail) for name, tail in tails.items()}
+    said = check(make_cluster, **{name: good | {"tls_ca": path} for name, path in files.items()})
+    assert [name for name, path in files.items() if f"A block of {path} cannot be read" not in said] == ["whole"], said
+
+
+def test_a_running_broker_warns_of_a_skipped_block_and_takes_the_rest(make_cluster):
+    broker = make_cluster(size=1).start().brokers[1]
+    path = broker.cluster.tls_keys(1)["peer_tls_ca"]
+    replace_file(path, path.read_bytes() + b"-----BEGIN X5")
+    broker.wait_for_log(f"A block of {path} cannot be read")
+    broker.wait_for_log("use the changed certificate files")
