@@ -188,6 +188,18 @@ def test_an_addition_without_progress_ends(held_up):
     assert moving(held_up) == [] and rows(held_up)[4]["replicas"] > len(begun)
 
 
+def test_an_addition_skips_a_topic_that_is_deleted_meanwhile(three):
+    three.create_topic("stuck", 80, 1)  # the plan has more moves than run at once
+    add_broker(three, 4)
+    three.wait_until_ready()
+    for place in places(three):
+        place.touch()
+    addition = three.start_tool("cluster", "add", 4, stdout=subprocess.PIPE)
+    wait_for(lambda: moving(three), "the first moves")
+    three.tool("topic", "delete", "stuck")
+    assert (addition.communicate()[0], addition.returncode) == (b"broker 4: added, 0 replicas moved\n", 0)
+
+
 def test_a_cancelled_addition_moves_nothing(held_up):
     addition = held_up.start_tool("cluster", "add", 4, "-o", "json", stdout=subprocess.PIPE)
     wait_for(lambda: any(4 in on for on in holders(held_up, "free").values()), "the other topic moves")

@@ -154,6 +154,7 @@ static void gather_partitions(struct addition *addition, const json_t *moving)
 
 /* ---- The moves ---- */
 
+/* A topic may have been deleted since the plan was made. */
 static int check_response(const struct alter_partition_reassignments_response *response,
                           const char *place)
 {
@@ -164,7 +165,8 @@ static int check_response(const struct alter_partition_reassignments_response *r
         for (int32_t j = 0; j < response->responses[i].partitions_count; j++) {
             const struct alter_partition_reassignments_response_reassignable_partition_response
                 *row = &response->responses[i].partitions[j];
-            if (row->error_code != WIRE_ERROR_NONE) {
+            if (row->error_code != WIRE_ERROR_NONE &&
+                row->error_code != WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION) {
                 return admin_check_error(place, row->error_code, row->error_message);
             }
         }

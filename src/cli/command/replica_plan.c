@@ -3,8 +3,8 @@
  * replica_plan.c -- see replica_plan.h.
  *
  * The plan takes one replica after the other from the broker that holds the most, of the topic of
- * which the newcomer holds the fewest.  Each step looks at all partitions, which costs little
- * compared with the move.
+ * which the newcomer holds the smallest share.  Each step looks at all partitions, which costs
+ * little compared with the move.
  */
 #include "cli/command/replica_plan.h"
 
@@ -12,6 +12,14 @@
 #include "base/memory.h"
 
 #include <string.h>
+
+#define GOLDEN_RATIO_32 2654435769u /* its multiples spread evenly over the 32-bit numbers */
+
+struct topic_share {
+    uint32_t replica_count; /* on all brokers */
+    uint32_t held_count;    /* on the newcomer */
+    uint32_t first_count;   /* partitions that prefer the newcomer as leader */
+};
 
 struct plan {
     struct planned_partition *partitions;
@@ -21,8 +29,7 @@ struct plan {
     size_t active_count; /* of the brokers that take part */
     struct planned_broker *newcomer;
     uint32_t fair_count;
-    uint32_t *topic_counts; /* the newcomer's replicas of each topic */
-    size_t first_count;     /* partitions that prefer the newcomer as leader */
+    struct topic_share *topics;
 };
 
 static struct planned_broker *find(const struct plan *plan, int32_t id)
@@ -51,8 +58,10 @@ static void count_replicas(struct plan *plan)
     for (size_t i = 0; i < plan->partition_count; i++) {
         const struct planned_partition *partition = &plan->partitions[i];
         int32_t position = position_of(partition, plan->newcomer->id);
-        plan->topic_counts[partition->topic] += position >= 0;
-        plan->first_count += position == 0;
+        struct topic_share *topic = &plan->topics[partition->topic];
+        topic->replica_count += (uint32_t)partition->replica_count;
+        topic->held_count += position >= 0;
+        topic->first_count += position == 0;
         require(partition->replica_count <= PLANNED_REPLICAS_MAX);
         for (int32_t j = 0; j < partition->replica_count; j++) {
             struct planned_broker *broker = find(plan, partition->replicas[j]);
@@ -94,21 +103,40 @@ static bool may_take(const struct plan *plan, const struct planned_partition *pa
            !has_rack(plan, partition, position, plan->newcomer->rack);
 }
 
+/* Returns the fraction from which a topic's share is rounded up.  It differs between topics, or the
+ * newcomer would get either all small topics or none. */
+static double rounding_of(const struct plan *plan, uint32_t topic)
+{
+    return (double)((topic + (uint32_t)plan->newcomer->id) * GOLDEN_RATIO_32) / UINT32_MAX;
+}
+
+/* Returns the newcomer's share of the topic.  A replica in the wrong position for its share of the
+ * leaders costs as much more as the shares grow while each broker gives one replica. */
+static double cost_of_taking(const struct plan *plan, const struct planned_partition *partition,
+                             int32_t position)
+{
+    const struct topic_share *topic = &plan->topics[partition->topic];
+    double rounding = rounding_of(plan, partition->topic);
+    double fair_first_count =
+        (double)topic->replica_count / partition->replica_count / (double)plan->active_count;
+    bool is_first_wanted = topic->first_count + rounding < fair_first_count;
+    return (topic->held_count + rounding) / topic->replica_count +
+           ((position == 0) != is_first_wanted ? 1.0 / plan->fair_count : 0);
+}
+
 /* Returns the best partition to take from the donor, or NULL. */
 static struct planned_partition *choose(const struct plan *plan, const struct planned_broker *donor)
 {
     struct planned_partition *best = NULL;
-    uint32_t best_cost = UINT32_MAX;
-    bool is_first_wanted = plan->first_count < plan->partition_count / plan->active_count;
+    double best_cost = 0;
     for (size_t i = 0; i < plan->partition_count; i++) {
         struct planned_partition *partition = &plan->partitions[i];
         int32_t position = position_of(partition, donor->id);
         if (!may_take(plan, partition, position, donor)) {
             continue;
         }
-        uint32_t cost =
-            2 * plan->topic_counts[partition->topic] + ((position == 0) != is_first_wanted);
-        if (cost < best_cost) {
+        double cost = cost_of_taking(plan, partition, position);
+        if (best == NULL || cost < best_cost) {
             best = partition;
             best_cost = cost;
         }
@@ -125,8 +153,8 @@ static void take(struct plan *plan, struct planned_partition *partition,
     partition->is_planned = true;
     donor->replica_count--;
     plan->newcomer->replica_count++;
-    plan->topic_counts[partition->topic]++;
-    plan->first_count += position == 0;
+    plan->topics[partition->topic].held_count++;
+    plan->topics[partition->topic].first_count += position == 0;
 }
 
 /* Plans one move, from the broker with the most replicas that can give one. */
@@ -176,14 +204,14 @@ size_t replica_plan_add_broker(struct planned_partition *partitions, size_t part
     for (size_t i = 0; i < partition_count; i++) {
         topic_count = partitions[i].topic >= topic_count ? partitions[i].topic + 1 : topic_count;
     }
-    plan.topic_counts = memory_allocate_zeroed(topic_count * sizeof *plan.topic_counts);
+    plan.topics = memory_allocate_zeroed(topic_count * sizeof *plan.topics);
     plan.newcomer = find(&plan, newcomer);
     require(plan.newcomer != NULL && plan.newcomer->takes_part);
     count_replicas(&plan);
     while (plan.newcomer->replica_count < plan.fair_count && take_one(&plan)) {
         planned++;
     }
-    memory_free(plan.topic_counts);
+    memory_free(plan.topics);
     ensure(planned <= partition_count);
     return planned;
 }

@@ -34,7 +34,7 @@ struct planned_partition {
 };
 
 /* Plans moves to the newcomer, which is one of the brokers and takes part, until it holds the
- * average number of replicas, rounded down, or no broker can give more.  Takes topics in turn and
+ * average number of replicas, rounded down, or no broker can give more.  Takes topics and
  * preferred leaders in proportion.  Returns how many partitions will move. */
 size_t replica_plan_add_broker(struct planned_partition *partitions, size_t partition_count,
                                struct planned_broker *brokers, size_t broker_count,

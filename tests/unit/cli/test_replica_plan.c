@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#define PARTITIONS_MAX 64
+#define PARTITIONS_MAX 256
 
 struct cluster {
     struct planned_broker brokers[6];
@@ -98,6 +98,32 @@ static void test_the_newcomer_gets_the_mean(void **state)
     }
     assert_int_equal(of_first_topic, 6);
     assert_int_equal(plan(&cluster, 4), 0);
+}
+
+/* The internal topics have most partitions of a small cluster, and little of its load. */
+static void test_small_topics_move_in_the_same_proportion_as_large_ones(void **state)
+{
+    static const char *const orders[] = {"123", "234", "345", "451", "512"};
+    enum { INTERNAL = 150, BUSY = 12, SINGLE = 20 };
+    struct cluster cluster = {0};
+    (void)state;
+    for (int32_t id = 1; id <= 6; id++) {
+        add_broker(&cluster, id, "");
+    }
+    for (uint32_t i = 0; i < INTERNAL + BUSY + SINGLE; i++) {
+        (void)add_partition(&cluster, i < INTERNAL + BUSY ? i / 50 : i, orders[i % 5]);
+    }
+    assert_int_equal(plan(&cluster, 6), cluster.partition_count / 2);
+    uint32_t held[2] = {0};
+    uint32_t led[2] = {0};
+    for (size_t i = INTERNAL; i < cluster.partition_count; i++) {
+        held[i >= INTERNAL + BUSY] += cluster.partitions[i].is_planned;
+        led[i >= INTERNAL + BUSY] += cluster.partitions[i].replicas[0] == 6;
+    }
+    assert_int_equal(held[0], BUSY / 2);
+    assert_int_equal(led[0], BUSY / 6);
+    assert_in_range(held[1], SINGLE / 2 - 1, SINGLE / 2 + 1);
+    assert_in_range(led[1], 1, SINGLE / 3);
 }
 
 static void test_what_moves_is_left_alone(void **state)
@@ -205,6 +231,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_newcomer_gets_the_mean),
+        cmocka_unit_test(test_small_topics_move_in_the_same_proportion_as_large_ones),
         cmocka_unit_test(test_what_moves_is_left_alone),
         cmocka_unit_test(test_the_racks_stay_spanned),
         cmocka_unit_test(test_who_is_dead_keeps_its_own),
