@@ -50,6 +50,7 @@ struct admin_topic {
     struct uuid id; /* zero without loads_topic_ids */
     int16_t error;  /* of Metadata */
     bool is_internal;
+    bool is_deleted; /* the last refresh has not listed it; only with skips_deleted */
     int32_t partition_count;
     struct admin_partition *partitions; /* a part of the admin client's */
 };
@@ -62,6 +63,7 @@ struct topic_list {
 struct admin_client {
     const struct tool_options *options;
     bool skips_topics;       /* the client loads the brokers alone */
+    bool skips_deleted;      /* a partition that is deleted meanwhile has no result and no error */
     bool loads_topic_ids;    /* needs Kafka 2.8 */
     bool reads_mirror_marks; /* of committed offsets */
     const char *only_topic;  /* the client loads no other; NULL: all */

@@ -160,6 +160,19 @@ static void take_leaders(struct admin_client *admin, const struct metadata_respo
     }
 }
 
+static void mark_deleted(struct admin_client *admin, const struct metadata_response *response)
+{
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        admin->topics[i].is_deleted = admin->skips_deleted;
+    }
+    for (int32_t i = 0; i < response->topics_count; i++) {
+        const struct admin_topic *topic = admin_find_topic(admin, response->topics[i].name);
+        if (topic != NULL) {
+            admin->topics[topic - admin->topics].is_deleted = false;
+        }
+    }
+}
+
 /* ---- The request ---- */
 
 static bool request_metadata(struct admin_client *admin, struct admin_broker *broker, int wait_ms,
@@ -289,6 +302,7 @@ bool admin_refresh(struct admin_client *admin, int64_t deadline_ms)
     if (request_any(admin, false, &response)) {
         take_brokers(admin, &response);
         take_leaders(admin, &response);
+        mark_deleted(admin, &response);
     }
     return true;
 }

@@ -128,7 +128,7 @@ static bool find_reachable(struct admin_client *admin, const struct partition_se
         const struct admin_partition *partition = partitions->items[i];
         if (ranges[i].end >= 0) {
             partition_set_add(admin, reachable, partition);
-        } else if (is_complete) {
+        } else if (is_complete && !partition->topic->is_deleted) {
             tool_fail("%s-%d: no leader answers; flotilla cluster health says why",
                       partition->topic->name, partition->index);
             is_complete = false;

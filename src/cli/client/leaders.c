@@ -88,9 +88,12 @@ void leaders_try(struct admin_client *admin, const struct partition_set *partiti
             call_leader(admin, partitions, &admin->brokers[i], request, context, errors);
         }
         is_any_pending = false;
-        for (int32_t i = 0; i < partitions->count && !is_any_pending; i++) {
-            is_any_pending = is_pending(errors[i]) &&
-                             (wait.awaits_elections || partitions->items[i]->leader >= 0);
+        for (int32_t i = 0; i < partitions->count; i++) {
+            if (is_pending(errors[i]) && partitions->items[i]->topic->is_deleted) {
+                errors[i] = (struct partition_error){.code = WIRE_ERROR_NONE};
+            }
+            is_any_pending |= is_pending(errors[i]) &&
+                              (wait.awaits_elections || partitions->items[i]->leader >= 0);
         }
     } while (is_any_pending && admin_refresh(admin, wait.deadline_ms));
 }

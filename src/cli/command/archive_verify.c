@@ -78,6 +78,7 @@ static int run_archive_verify(const struct tool_options *options)
     struct partition_set partitions = {0};
     struct offset_range *ranges = NULL;
     int64_t *local_starts = NULL;
+    admin->skips_deleted = tool_positional(options, 0) == NULL;
     if (!admin_connect(admin) || !choose_partitions(options, &partitions) ||
         !partitions_list_local_starts(admin, &partitions, &local_starts) ||
         !partitions_list_ranges(admin, &partitions, &ranges)) {
@@ -86,9 +87,10 @@ static int run_archive_verify(const struct tool_options *options)
     struct tally tally = {0};
     for (int32_t i = 0; i < partitions.count; i++) {
         const struct offset_range remote = {ranges[i].start, local_starts[i]};
-        if (remote.start < remote.end) {
-            tally.partitions++;
-            tally.failed += !read_range(admin, partitions.items[i], remote, &tally);
+        if (remote.start >= 0 && remote.start < remote.end) {
+            bool has_failed = !read_range(admin, partitions.items[i], remote, &tally);
+            tally.partitions += has_failed || !partitions.items[i]->topic->is_deleted;
+            tally.failed += has_failed;
         }
     }
     progress_end();

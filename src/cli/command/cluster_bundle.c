@@ -105,6 +105,7 @@ static json_t *gather_topics(struct bundle *bundle, struct admin_client *admin)
     for (int32_t i = 0; i < admin->topic_count; i++) {
         partition_set_add_topic(admin, &view.partitions, &admin->topics[i]);
     }
+    admin->skips_deleted = true;
     view.ranges = partitions_try_ranges(admin, &view.partitions, NULL);
     view.sizes = partitions_try_sizes(admin, &view.partitions);
     for (int32_t i = 0; i < admin->topic_count; i++) {

@@ -124,6 +124,7 @@ static int list(struct admin_client *admin)
     }
     struct topic_view view = {.partitions = choice.partitions};
     if (options->json || is_table || is_by_size) {
+        admin->skips_deleted = true;
         view.ranges = partitions_try_ranges(admin, &view.partitions, NULL);
         view.sizes = partitions_try_sizes(admin, &view.partitions);
     }

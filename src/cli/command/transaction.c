@@ -117,6 +117,7 @@ static int list_blockers(struct admin_client *admin)
     if (!choice_take(admin, "--topic", &choice)) {
         return TOOL_FAILED;
     }
+    admin->skips_deleted = true;
     bool is_complete = blockers_find(admin, &choice.partitions, &blockers);
     is_complete = blockers_classify(admin, &blockers) && is_complete;
     json_t *rows = json_array();
