@@ -2,6 +2,7 @@
  *
  * test_flusher.c -- order of steps and flushes, and that a failure is for good.
  */
+#define _GNU_SOURCE
 #include "io/file.h"
 
 #include "directory.h"
@@ -16,7 +17,10 @@
 #include <cmocka.h>
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
 
 #define FLUSHES 50
 #define SLICES 1000
@@ -278,6 +282,53 @@ static void test_large_writes_that_leave_the_page_cache_keep_every_byte(void **s
     directory_end(&directory);
 }
 
+static long blocks_read(void)
+{
+    struct rusage usage;
+    assert_int_equal(getrusage(RUSAGE_SELF, &usage), 0);
+    return usage.ru_inblock;
+}
+
+static void test_an_overwrite_of_whole_pages_reads_no_old_page(void **state)
+{
+    (void)state;
+    enum { FILE_BYTES = 1 << 20, BATCH_BYTES = 600001, ATTEMPTS = 5 };
+    static uint8_t bytes[FILE_BYTES];
+    const struct buf_slice slices[] = {{NULL, bytes, BATCH_BYTES},
+                                       {NULL, bytes, FILE_BYTES - BATCH_BYTES}};
+    struct directory directory;
+    struct io_file *file = NULL;
+    directory_begin(&directory);
+    assert_int_equal(io_path_replace(directory_join(&directory, "f"), bytes, FILE_BYTES), 0);
+    assert_int_equal(io_file_open(&file, directory_join(&directory, "f"), IO_OPEN_WRITE), 0);
+    int descriptor = open(directory_join(&directory, "f"), O_RDONLY | O_CLOEXEC);
+    struct io_flush_step steps[] = {
+        {.kind = IO_FLUSH_WRITE,
+         .file = file,
+         .slices = slices,
+         .slice_count = 2,
+         .is_overwrite = true},
+        {.kind = IO_FLUSH_SYNC, .file = file},
+    };
+    struct sequence sequence = {.loop = io_loop_new(1)};
+    bool has_read = true;
+    for (int i = 0; has_read && i < ATTEMPTS;
+         i++) { /* at first the process may read its own code */
+        struct one_flush one;
+        assert_int_equal(posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED), 0);
+        long before = blocks_read();
+        one_submit(&one, &sequence, steps, 2);
+        io_loop_run(sequence.loop);
+        assert_int_equal(one.flush.result, 0);
+        has_read = blocks_read() > before;
+    }
+    assert_false(has_read);
+    close(descriptor);
+    io_loop_free(sequence.loop);
+    io_file_release(file);
+    directory_end(&directory);
+}
+
 static void test_a_write_of_megabytes_keeps_the_order_of_its_slices(void **state)
 {
     (void)state;
@@ -317,6 +368,7 @@ int main(void)
         cmocka_unit_test(test_flushes_finish_in_order_and_write_what_they_say),
         cmocka_unit_test(test_many_slices_and_all_kinds_of_steps),
         cmocka_unit_test(test_large_writes_that_leave_the_page_cache_keep_every_byte),
+        cmocka_unit_test(test_an_overwrite_of_whole_pages_reads_no_old_page),
         cmocka_unit_test(test_a_write_of_megabytes_keeps_the_order_of_its_slices),
         cmocka_unit_test(test_a_failed_write_is_for_good),
         cmocka_unit_test(test_a_failed_sync_among_others_is_for_good),
