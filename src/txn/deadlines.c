@@ -54,6 +54,11 @@ void txn_watch_expiry(struct txn_table *table)
     }
 }
 
+void txn_table_expire_soon(struct txn_table *table)
+{
+    table->expiry_ms = table->time.now_ms;
+}
+
 static void forget_unused(struct txn_table *table)
 {
     int64_t expired_ms = table->time.deletion_ms - table->limits.id_expiration_ms;

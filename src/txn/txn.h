@@ -160,6 +160,8 @@ void txn_table_markers_written(struct txn_table *table, struct wire_string id);
 /* Returns the monotonic time of the next txn_table_tick(), or INT64_MAX.  Any call may change it.
  */
 int64_t txn_table_due_ms(const struct txn_table *table);
+/* Lets the next tick search for expired ids. */
+void txn_table_expire_soon(struct txn_table *table);
 /* Handles deadlines, and appends all changes since the last tick together. */
 void txn_table_tick(struct txn_table *table);
 

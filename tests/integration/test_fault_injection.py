@@ -17,7 +17,7 @@ from secured import SASL_WITHOUT_TLS, SaslClient, secure
 from test_admin_port import basic
 from test_authorization import BEFORE_AUTHENTICATION, Site, serve
 from test_console_routes import dial, guard_admin_ports
-from transactional import Brokers, Producer
+from transactional import TRANSACTIONAL_ID_NOT_FOUND, Brokers, Producer
 
 ERROR, OTHER_ERROR = 44, 19  # POLICY_VIOLATION, NOT_ENOUGH_REPLICAS
 PRODUCER_FENCED = 90
@@ -424,6 +424,12 @@ def test_the_clock_makes_committed_offsets_expire(lab):
     assert succeed(lab.broker, "POST", "/clock", {"advance_ms": 8 * DAY_MS}) == {"clock_ahead_ms": 8 * DAY_MS}
     wait_for(lambda: lab.brokers.group_offset("forgetful", "forgetful") == -1, "the end of the offset")
     assert call(lab.broker, "POST", "/clock", {"advance_ms": -1})[0] == 400
+
+
+def test_the_clock_makes_transactional_ids_expire(lab):
+    Producer(lab.brokers, "idle").init()
+    succeed(lab.broker, "POST", "/clock", {"advance_ms": 8 * DAY_MS})
+    wait_for(lambda: lab.brokers.describe("idle")["error_code"] == TRANSACTIONAL_ID_NOT_FOUND, "the end of the id")
 
 
 def test_a_cleaning_compacts_all_closed_segments(lab):

@@ -18,6 +18,9 @@
 #include "broker/state/data_age.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
+
+#define AGE_LEAD_CHECK_MS 500 /* only with fault_injection */
 
 struct txn_coordinator {
     struct coordinator *runtime;
@@ -25,6 +28,8 @@ struct txn_coordinator {
     struct txn_table *table;
     struct txn_markers markers;
     int32_t epoch;
+    int64_t age_lead_ms;         /* the shard's at the last tick */
+    int64_t age_check_ms;        /* time of the next comparison */
     struct txn_counts published; /* this table's part of the shard's counters */
 };
 
@@ -89,7 +94,10 @@ static int64_t leave(void *state)
     counter_add(&stats->ending, now.ending - before.ending);
     counter_add(&stats->committed, now.committed_total - before.committed_total);
     counter_add(&stats->aborted, now.aborted_total - before.aborted_total);
-    return txn_table_due_ms(coordinator->table);
+    int64_t due_ms = txn_table_due_ms(coordinator->table);
+    return coordinator->shard->config->fault_injection && now.ids > 0
+               ? MIN(due_ms, coordinator->age_check_ms)
+               : due_ms;
 }
 
 static void apply(void *state, const uint8_t *batch, size_t length)
@@ -116,7 +124,14 @@ static void follow(void *state)
 
 static void tick(void *state)
 {
-    txn_table_tick(table_of(state));
+    struct txn_coordinator *coordinator = state;
+    coordinator->age_check_ms =
+        (int64_t)(io_now_ns(coordinator->shard->loop) / 1000000) + AGE_LEAD_CHECK_MS;
+    if (coordinator->age_lead_ms != coordinator->shard->age_lead_ms) {
+        coordinator->age_lead_ms = coordinator->shard->age_lead_ms;
+        txn_table_expire_soon(coordinator->table);
+    }
+    txn_table_tick(coordinator->table);
 }
 
 static struct buf *snapshot(void *state)
