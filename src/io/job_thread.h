@@ -20,7 +20,8 @@ struct io_job_thread;
 struct io_job_thread_kind {
     size_t stack_bytes;
     /* With further threads, jobs run in parallel and end in any order.  So many start with the
-     * first thread, and the others when jobs would wait. */
+     * first thread, and the others when jobs would wait.  These end after some seconds without
+     * need. */
     uint32_t more_threads_first;
     uint32_t more_threads_max;
     bool gives_way; /* see io_thread_give_way() */

@@ -4,10 +4,10 @@
  */
 #include "io/process.h"
 
+#include "base/heap_trim.h"
 #include "base/memory_use.h"
 
 #include <fcntl.h>
-#include <malloc.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -44,7 +44,7 @@ void io_process_trim_memory(void)
 {
     static atomic_flag is_trimming = ATOMIC_FLAG_INIT;
     if (!atomic_flag_test_and_set(&is_trimming)) {
-        (void)malloc_trim(0);
+        heap_trim();
         atomic_flag_clear(&is_trimming);
     }
 }

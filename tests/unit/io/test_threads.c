@@ -19,6 +19,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -128,12 +129,103 @@ static void test_trims_never_overlap(void **state)
     assert_int_equal(atomic_load(&trims), 2);
 }
 
+#define BLOCKS 200
+#define BLOCK_BYTES 60000
+
+static long status_number(const char *name)
+{
+    char text[8192] = "";
+    FILE *status = fopen("/proc/self/status", "re");
+    assert_true(fread(text, 1, sizeof text - 1, status) > 0);
+    fclose(status);
+    return strtol(strstr(text, name) + strlen(name), NULL, 10);
+}
+
+static void allocate_and_free(struct io_work *work)
+{
+    (void)work;
+    static void *volatile blocks[BLOCKS];
+    for (size_t i = 0; i < BLOCKS; i++) {
+        blocks[i] = memset(malloc(BLOCK_BYTES), 1, BLOCK_BYTES);
+    }
+    for (size_t i = 0; i < BLOCKS; i++) {
+        free(blocks[i]);
+    }
+}
+
+static struct io_loop *loop;
+
+static void stop_after_work(struct io_work *work)
+{
+    (void)work;
+    io_loop_stop(loop);
+}
+
+static void test_a_trim_reaches_the_top_of_another_threads_arena(void **state)
+{
+    (void)state;
+    if (mallinfo2().arena == 0) {
+        skip(); /* a sanitizer has replaced the allocator */
+    }
+    struct io_work work = {.run = allocate_and_free, .done = stop_after_work};
+    threads_left = THREADS;
+    loop = io_loop_new(1);
+    io_process_trim_memory();
+    io_work_submit(loop, &work);
+    io_loop_run(loop);
+    long kept_kilobytes = status_number("RssAnon:");
+    io_process_trim_memory();
+    assert_true(kept_kilobytes - status_number("RssAnon:") > BLOCKS * BLOCK_BYTES / 1024 / 2);
+    io_loop_free(loop);
+}
+
+static void count_flush(struct io_flush *flush)
+{
+    (void)flush;
+    atomic_fetch_add(&runs[0], 1);
+}
+
+static void stop_at_time(struct io_timer *timer)
+{
+    (void)timer;
+    io_loop_stop(loop);
+}
+
+static void test_the_threads_of_a_burst_of_flushes_end_and_come_again(void **state)
+{
+    (void)state;
+    enum { FLUSHES = 12, KEPT = 3, LOOKS_MAX = 600 };
+    static struct io_flush flushes[FLUSHES];
+    struct io_timer timer;
+    long before = status_number("Threads:");
+    threads_left = 2 * FLUSHES;
+    atomic_store(&runs[0], 0);
+    loop = io_loop_new(1);
+    io_timer_init(&timer, stop_at_time);
+    for (int burst = 0; burst < 2; burst++) {
+        for (int i = 0; status_number("Threads:") > before + KEPT; i++) {
+            assert_true(i < LOOKS_MAX);
+            io_timer_start(loop, &timer, io_now_ns(loop) + 100000000);
+            io_loop_run(loop);
+        }
+        assert_int_equal(atomic_load(&runs[0]), burst * FLUSHES);
+        for (size_t i = 0; i < FLUSHES; i++) {
+            flushes[i] = (struct io_flush){.is_parallel = true, .done = count_flush};
+            io_flush_submit(loop, &flushes[i]);
+        }
+    }
+    assert_int_equal(threads_left, KEPT);
+    io_loop_free(loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_missing_thread_is_said_at_the_start),
         cmocka_unit_test(test_items_run_side_by_side_and_once),
         cmocka_unit_test(test_trims_never_overlap),
+        cmocka_unit_test(test_a_trim_reaches_the_top_of_another_threads_arena),
+        cmocka_unit_test(test_the_threads_of_a_burst_of_flushes_end_and_come_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
