@@ -20,6 +20,7 @@ BROKER_KEYS = {"registry": True, "offsets_topic_partitions": 1, "transaction_top
                "compaction_check_ms": 200, "retention_check_ms": 200, "group_share_session_timeout_ms": 600000,
                "group_share_record_lock_duration_ms": 60000}
 PARTITIONS, DELAY_MS_MAX = 2, 1000
+NOT_LEADER_OR_FOLLOWER = 6
 BILLING, WORKERS = "billing", "reminders"
 TIERED = "remote.storage.enable=true,local.retention.bytes=1,segment.bytes=4000"
 TOPICS = {"orders": (PARTITIONS, f"{TIERED},confluent.value.schema.validation=true"),
@@ -181,6 +182,8 @@ class Shop:
 
     def take_jobs(self):
         for fetched in self.worker.fetch(max_records=5, max_wait_ms=10):
+            if fetched["error_code"] == NOT_LEADER_OR_FOLLOWER:
+                self.start_worker()
             records = {each.offset: each for found in decode(fetched["records"] or b"") for each in found.records}
             self.jobs += [(records[offset], taken["delivery_count"]) for taken in fetched["acquired_records"]
                           for offset in range(taken["first_offset"], taken["last_offset"] + 1)]

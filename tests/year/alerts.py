@@ -34,7 +34,7 @@ class Alerts:
         assert count
         path.write_text(text)
 
-    def scrape(self, brokers, command="systemctl reload prometheus"):
+    def scrape(self, brokers, command="systemctl kill --signal=HUP prometheus"):
         targets = {f"{broker.address}:9644" for broker in brokers}
         self.edit("prometheus.yml", "targets: .*", f"targets: {json.dumps(sorted(targets))}")
         self.host.type(command)

@@ -1,6 +1,5 @@
 """The cluster of the manual, with racks, a registry and a bucket, and the machine of its operator."""
 import contextlib
-import json
 import shutil
 import ssl
 import types
@@ -23,14 +22,17 @@ REGISTRY_LISTENER = """\
     tls_key: /etc/flotilla/listener-broker1.key
     sasl: [SCRAM-SHA-512]
 """
-KEYS = {"fault_injection": "true", "shards": 2, "archive_delete_delay_ms": 300_000 // SPEED, "backup_retry_ms": 600_000 // SPEED,
-        "group_initial_rebalance_delay_ms": 3000 // SPEED}
-NEW_KEYS = {"archive_orphan_retention_ms": 120_000}  # the release before does not know these
+KEYS = f"""\
+fault_injection: true
+shards: 2
+archive_delete_delay_ms: {300_000 // SPEED}
+group_initial_rebalance_delay_ms: {3000 // SPEED}
+"""
+KEYS_AFTER_UPGRADE = adapted(Section("BACKUP", "A schedule").blocks[0], {"3600000": 120_000, "48": 2}) + f"""\
+backup_retry_ms: {600_000 // SPEED}
+archive_orphan_retention_ms: 120000
+"""
 CONFIGURE = Section("OPERATING", "Configure")
-
-
-def as_yaml(keys):
-    return "".join(f"{key}: {value}\n" for key, value in keys.items())
 
 
 class Fleet:
@@ -82,8 +84,7 @@ class Fleet:
             adapted(Section("ARCHIVE", "A bucket").blocks[0], {
                 "s3://my-bucket/orders-cluster": self.bucket.url, "https://s3.eu-central-1.amazonaws.com": self.bucket.endpoint,
                 "eu-central-1": self.bucket.region}),
-            adapted(Section("BACKUP", "A schedule").blocks[0], {"3600000": 120_000, "48": 2}),
-            as_yaml({"rack": broker.rack} | KEYS | (NEW_KEYS if self.packages == "/new" else {}))]))
+            f"rack: {broker.rack}\n", KEYS, KEYS_AFTER_UPGRADE if self.packages == "/new" else ""]))
 
     def scrap(self, broker):
         del self.brokers[broker.number]
@@ -104,9 +105,6 @@ class Fleet:
 
     def tool(self, *arguments):
         return self.operator.execute("flotilla", *arguments)
-
-    def ask(self, *arguments):
-        return json.loads(self.tool(*arguments, "-o", "json").stdout)
 
     def create_topic(self, name, partitions=1, config=None):
         self.tool("topic", "create", name, "--partitions", partitions, *(["--config", config] if config else []))

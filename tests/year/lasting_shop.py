@@ -92,6 +92,8 @@ class LastingShop(Application):
             sizes = ["segment.bytes=50000", "local.retention.bytes=100000"] if topic in TIERED else ["segment.bytes=1GiB"]
             fleet.tool("topic", "configure", topic, "retention.ms=-1", *sizes)
         fleet.tool("topic", "configure", "accounts", "segment.ms=60000")
+        found = self.shop.brokers.ask(("orders", 0), "metadata", 12, topics=[{"name": topic} for topic in TIERED])
+        self.tiered_ids = {bytes(topic["topic_id"]).hex() for topic in found["topics"]}
         # Billing fetches without a member, and the offsets of a group without members would expire.
         self.member = Consumer(self.librdkafka(USER) | {"group.id": BILLING, "enable.auto.commit": False})
         self.member.subscribe(["orders"])

@@ -3,10 +3,11 @@ not depend on where the replicas have moved."""
 import collections
 import time
 
+from manual import Section
 from year import report
 
 GROWTH_MAX = 1.1
-REST_SECONDS = 90
+REST_SECONDS = 75
 
 
 def age(year):
@@ -19,24 +20,34 @@ def age(year):
     year.shop.shop.may_expire = False
 
 
-def measure(fleet):
+def measure(year):
+    """Leaves out the objects of the shop's tiered topics, which keep all their records."""
     levels = collections.Counter()
-    for broker in fleet.brokers.values():
+    for broker in year.fleet.brokers.values():
         levels.update({f"{name} in rack {broker.rack}": value for name, value in broker.resources().items()})
-    levels["objects"] = len(fleet.bucket.keys())
+    levels["objects"] = sum(year.shop.tiered_ids.isdisjoint(key.split("/")) for key in year.fleet.bucket.keys())
     return levels
 
 
-def settle(year, first=None):
-    """Returns the lowest level of each resource during a rest of the visitors. first: the levels after the first round."""
+def rest(year, first):
+    """Returns the lowest level of each resource while the clients are connected and silent, so that no cache counts."""
     def excess():
-        lowest.update({name: min(value, lowest[name]) for name, value in measure(year.fleet).items()})
+        lowest.update({name: min(value, lowest[name]) for name, value in measure(year).items()})
         return time.monotonic() < end or first and {
             name: (first[name], value) for name, value in lowest.items() if value > GROWTH_MAX * first[name]}
 
+    with year.shop.paused(), year.clicks.paused():
+        # These two back-ups displace those that have the expired records.
+        year.fleet.operator.type(f"{Section('BACKUP', 'Limits').command('flotilla backup create')}\n" * 2)
+        lowest, end = dict(measure(year)), time.monotonic() + REST_SECONDS
+        year.wait_until_none(excess, "the levels of the first round")
+    return lowest
+
+
+def settle(year, first=None):
+    """Ends a round, and returns its levels. first: those of the first round."""
     with year.event("four months later"), year.visitors.paused():
         age(year)
-        lowest, end = dict(measure(year.fleet)), time.monotonic() + REST_SECONDS
-        year.wait_until_none(excess, "the levels of the first round")
-        report(f"  {year.visitors.results} visitors, {len(year.shop.shop.orders)} orders, {dict(sorted(lowest.items()))}")
-    return lowest
+        levels = rest(year, first)
+        report(f"  {year.visitors.results} visitors, {len(year.shop.shop.orders)} orders, {dict(sorted(levels.items()))}")
+    return levels

@@ -1,6 +1,7 @@
 """The planned work of the year, by the commands of the manual."""
 import re
 
+import clicks
 from fleet import CONFIGURE
 from hosts import Network
 from manual import Section, adapted
@@ -82,6 +83,9 @@ def grow(year):
             new_broker(fleet, number)
             assert re.search("added, [1-9][0-9]+ replicas moved", fleet.operator.type(adapted(ADD.blocks[1], {"4": number})))
         year.alerts.scrape(fleet.brokers.values())
+        replicas = re.findall(r"replicas ([\d,]+)", fleet.tool("topic", "describe", clicks.TOPIC).stdout)
+        moved = sum(int(number) > fleet.last_id - 3 for number in ",".join(replicas).split(","))
+        assert 0 < moved <= 3 * clicks.PARTITIONS / 2, f"the new brokers have no fair share of the busiest topic: {replicas}"
 
 
 def shrink(year):

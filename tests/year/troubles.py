@@ -6,6 +6,7 @@ from hosts import DATA, DISK_BYTES
 from manual import Section, adapted
 
 BROKER_DOWN = ("BrokerDown", "ScrapeFails", "PartitionsUnderReplicated")
+DISK_FULL = {"DiskLow", "DiskFull"}
 FLOOD, FLOOD_RECORD_BYTES = "logs.debug", 500_000
 
 
@@ -16,7 +17,7 @@ def replace_a_disk(year):
         broker.fail_disk()
         year.wait_for_alerts(*BROKER_DOWN)
         year.wait_for_progress()
-        broker.type(f"{stop}; umount {DATA}")
+        broker.type(f"{stop}; systemctl reset-failed flotilla; umount {DATA}")
         broker.insert_new_disk()
         broker.type(adapted("\n".join([broker.mount_command(), *start]), {"10.1.0.3": broker.address}))
 
@@ -52,15 +53,14 @@ def fill_disks(year):
         while len(producer) < DISK_BYTES // 30 // FLOOD_RECORD_BYTES:
             producer.produce(FLOOD, bytes(FLOOD_RECORD_BYTES))
         producer.flush(1)
-        return {"DiskFull"} - year.alerts.firing()
+        return DISK_FULL - year.alerts.firing()
 
     fleet = year.fleet
-    with year.event("full disks"):
+    with year.event("full disks", may_fire={*DISK_FULL, "PartitionsUnderReplicated"}):
         fleet.create_topic(FLOOD, config="segment.bytes=64MiB")
         fleet.tool("topic", "reassign", FLOOD, "--replicas", routine.joined((fleet.rack(name)[0].number for name in "abc"), ","), "--wait")
         producer = Producer(year.clicks.librdkafka("admin"))
-        year.wait_until_none(flood, "a full disk")
-        year.wait_for_alerts("DiskFull", "DiskLow")
+        year.wait_until_none(flood, "the alerts")
         fleet.operator.type(adapted(Section("EMERGENCIES", "Disk full").blocks[0], {"orders": FLOOD, "10737418240": 100 << 20}))
         year.wait_until_none(lambda: producer.flush(1), "the last records of the flood")
         year.wait_for_progress()
@@ -68,7 +68,7 @@ def fill_disks(year):
 
 
 def lose_the_archive(year):
-    with year.event("outage of the archive", may_fire=["BackupOverdue"]):
+    with year.event("outage of the archive", may_fire=["BackupOverdue", "RemoteReadsFailing"]):
         year.fleet.bucket.stop()
         year.wait_for_alerts("ArchiveFails")
         year.wait_for_progress()
