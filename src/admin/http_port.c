@@ -11,10 +11,10 @@
 #include "admin/guard/admin_tls.h"
 #include "admin/guard/http_clients.h"
 #include "base/array.h"
-#include "base/heap_trim.h"
 #include "base/memory.h"
 #include "broker/state/broker_process.h"
 #include "io/address.h"
+#include "io/heap_trim.h"
 
 #include <errno.h>
 #include <gnutls/abstract.h>
@@ -137,7 +137,7 @@ static void follow_connection(void *context, struct MHD_Connection *connection, 
                               enum MHD_ConnectionNotificationCode event)
 {
     struct http_port *port = context;
-    heap_trim_add_thread();
+    io_heap_trim_add_thread();
     port->connection_count += event == MHD_CONNECTION_NOTIFY_STARTED ? 1 : -1;
     if (port->http_clients == NULL) {
         return;

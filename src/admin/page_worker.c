@@ -4,8 +4,8 @@
  */
 #include "admin/page_worker.h"
 
-#include "base/heap_trim.h"
 #include "base/memory.h"
+#include "io/heap_trim.h"
 
 #include <pthread.h>
 #include <time.h>
@@ -57,7 +57,7 @@ void page_worker_free(struct page_worker *worker)
 static void *serve_in_order(void *argument)
 {
     struct page_worker *worker = argument;
-    heap_trim_add_thread();
+    io_heap_trim_add_thread();
     pthread_mutex_lock(&worker->mutex);
     while (!worker->is_stopped || !list_is_empty(&worker->waiting)) {
         struct list_node *node = list_take_first(&worker->waiting);

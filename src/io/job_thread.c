@@ -11,9 +11,9 @@
 #include "io/job_thread.h"
 
 #include "base/assert.h"
-#include "base/heap_trim.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "io/heap_trim.h"
 #include "io/loop_internal.h"
 #include "io/thread.h"
 
@@ -113,7 +113,7 @@ static void *job_thread_main(void *argument)
     struct list_node *job;
     while ((job = job_thread_await(jobs)) != NULL) {
         if (jobs->kind->more_threads_max == 0) { /* the flusher's pool allocates nothing */
-            heap_trim_add_thread();
+            io_heap_trim_add_thread();
         }
         jobs->kind->run(jobs->owner, job);
         pthread_mutex_lock(&jobs->mutex);

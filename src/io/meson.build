@@ -8,7 +8,7 @@ store_dependencies = [dependency('expat').partial_dependency(compile_args: true,
 # The tool takes these, to judge certificates, read an archive and load a plugin as a broker does.
 io_trust_sources = files('tls_files.c', 'tls_trust.c')
 io_store_sources = files(
-  'address.c', 'curl_library.c', 'plugin.c', 'store.c', 'store_bucket.c', 'store_credentials.c',
+  'address.c', 'curl_library.c', 'heap_trim.c', 'plugin.c', 'store.c', 'store_bucket.c', 'store_credentials.c',
   'store_directory.c', 'store_documents.c', 'store_signature.c', 'store_transfer.c', 'thread.c',
 )
 io_sources = io_trust_sources + io_store_sources + files(

@@ -4,8 +4,8 @@
  */
 #include "io/process.h"
 
-#include "base/heap_trim.h"
 #include "base/memory_use.h"
+#include "io/heap_trim.h"
 
 #include <fcntl.h>
 #include <stdatomic.h>
@@ -44,7 +44,7 @@ void io_process_trim_memory(void)
 {
     static atomic_flag is_trimming = ATOMIC_FLAG_INIT;
     if (!atomic_flag_test_and_set(&is_trimming)) {
-        heap_trim();
+        io_heap_trim();
         atomic_flag_clear(&is_trimming);
     }
 }

@@ -14,12 +14,12 @@
 #include "io/shard.h"
 
 #include "base/assert.h"
-#include "base/heap_trim.h"
 #include "base/memory.h"
 #include "base/task.h"
 #include "base/trace.h"
 #include "io/control_group.h"
 #include "io/flusher.h"
+#include "io/heap_trim.h"
 #include "io/job_thread.h"
 #include "io/loop_internal.h"
 #include "io/processors.h"
@@ -250,7 +250,7 @@ static void decide(struct shards *shards, enum shards_decision decision)
 static void *shard_main(void *argument)
 {
     struct shard *shard = argument;
-    heap_trim_add_thread();
+    io_heap_trim_add_thread();
     if (wait_for_decision(shard->shards)) {
         trace_set_shard((int)shard->id);
         shard_pin(shard);

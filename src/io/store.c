@@ -7,9 +7,9 @@
 #include "io/store.h"
 
 #include "base/assert.h"
-#include "base/heap_trim.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "io/heap_trim.h"
 #include "io/loop.h"
 #include "io/store_job.h"
 #include "io/thread.h"
@@ -240,7 +240,7 @@ static struct io_store_job *lane_take(struct store_lane *lane)
 static void *lane_main(void *argument)
 {
     struct store_lane *lane = argument;
-    heap_trim_add_thread();
+    io_heap_trim_add_thread();
     struct io_store_job *job = NULL;
     io_thread_give_way();
     while ((job = lane_take(lane)) != NULL) {

@@ -6,8 +6,8 @@
  * Locality: arrived under the bucket's mutex; all other lists on the thread of the transfers.
  */
 #define _DEFAULT_SOURCE
-#include "base/heap_trim.h"
 #include "base/memory.h"
+#include "io/heap_trim.h"
 #include "io/loop.h"
 #include "io/store_transfer.h"
 #include "io/thread.h"
@@ -178,7 +178,7 @@ static uint64_t keep_times(struct store_bucket *bucket, uint64_t now_ns)
 static void *bucket_main(void *argument)
 {
     struct store_bucket *bucket = argument;
-    heap_trim_add_thread();
+    io_heap_trim_add_thread();
     const struct io_curl *curl = bucket->server.curl;
     io_thread_give_way();
     while (!bucket->is_closing) {

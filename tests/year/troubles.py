@@ -83,6 +83,8 @@ def lose_the_cluster(year):
         routine.back_up(fleet)
         while year.applications:
             year.applications.pop().stop()
+        for broker in fleet.brokers.values():
+            broker.set_link("down")
         fleet.scrap_all()
         year.wait_for_alerts("ClusterDown", "ScrapeFails")
         routine.found(fleet)

@@ -18,7 +18,6 @@
 #include "broker/state/data_age.h"
 
 #include <inttypes.h>
-#include <sys/param.h>
 
 #define AGE_LEAD_CHECK_MS 500 /* only with fault_injection */
 
@@ -95,9 +94,8 @@ static int64_t leave(void *state)
     counter_add(&stats->committed, now.committed_total - before.committed_total);
     counter_add(&stats->aborted, now.aborted_total - before.aborted_total);
     int64_t due_ms = txn_table_due_ms(coordinator->table);
-    return coordinator->shard->config->fault_injection && now.ids > 0
-               ? MIN(due_ms, coordinator->age_check_ms)
-               : due_ms;
+    bool checks_age = coordinator->shard->config->fault_injection && now.ids > 0;
+    return checks_age && coordinator->age_check_ms < due_ms ? coordinator->age_check_ms : due_ms;
 }
 
 static void apply(void *state, const uint8_t *batch, size_t length)

@@ -4,12 +4,12 @@
  *
  * Locality: any thread.
  */
-#ifndef BASE_HEAP_TRIM_H
-#define BASE_HEAP_TRIM_H
+#ifndef IO_HEAP_TRIM_H
+#define IO_HEAP_TRIM_H
 
 /* Makes the caller's arena known.  Every thread that allocates much calls this, once or often. */
-void heap_trim_add_thread(void);
+void io_heap_trim_add_thread(void);
 /* May take milliseconds.  Only one thread calls this at a time. */
-void heap_trim(void);
+void io_heap_trim(void);
 
 #endif

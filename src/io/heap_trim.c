@@ -2,14 +2,14 @@
  *
  * heap_trim.c -- see heap_trim.h.
  *
- * malloc_trim() leaves out the free top of each thread's arena.  That top shrinks only at a large
+ * malloc_trim() leaves out the free top of each thread's arena.  The top shrinks only at a large
  * free() in the same arena, and only above M_TRIM_THRESHOLD, which glibc raises up to 64 MiB.  A
  * threshold that is always low would make a busy broker fault in the same pages again and again.
  *
  * So we keep one small block of each arena.  A trim lowers the threshold for a moment, and grows
  * and shrinks these blocks: realloc() works in a block's own arena, whichever thread calls it.
  */
-#include "base/heap_trim.h"
+#include "io/heap_trim.h"
 
 #include "base/memory.h"
 
@@ -40,7 +40,7 @@ static bool is_arena_known(const void *block)
     return is_known;
 }
 
-void heap_trim_add_thread(void)
+void io_heap_trim_add_thread(void)
 {
     static _Thread_local bool is_added;
     if (is_added) {
@@ -57,7 +57,7 @@ void heap_trim_add_thread(void)
     pthread_mutex_unlock(&mutex);
 }
 
-void heap_trim(void)
+void io_heap_trim(void)
 {
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);
     (void)mallopt(M_TRIM_THRESHOLD, 0);
