@@ -148,7 +148,7 @@ static void take(struct plan *plan, struct planned_partition *partition,
                  struct planned_broker *donor)
 {
     int32_t position = position_of(partition, donor->id);
-    require(position >= 0 && donor->replica_count > plan->fair_count);
+    require(position >= 0 && donor->replica_count > plan->newcomer->replica_count + 1);
     partition->replicas[position] = plan->newcomer->id;
     partition->is_planned = true;
     donor->replica_count--;
@@ -157,7 +157,8 @@ static void take(struct plan *plan, struct planned_partition *partition,
     plan->topics[partition->topic].first_count += position == 0;
 }
 
-/* Plans one move, from the broker with the most replicas that can give one. */
+/* Plans one move, from the broker with the most replicas that can give one.  That broker may fall
+ * below the average, because other racks often can give nothing. */
 static bool take_one(struct plan *plan)
 {
     uint32_t bound = UINT32_MAX; /* brokers with this many replicas or more have none to give */
@@ -166,7 +167,8 @@ static bool take_one(struct plan *plan)
         struct planned_partition *partition = NULL;
         for (size_t i = 0; i < plan->broker_count; i++) {
             struct planned_broker *broker = &plan->brokers[i];
-            if (broker->replica_count < bound && broker->replica_count > plan->fair_count &&
+            if (broker->replica_count < bound &&
+                broker->replica_count > plan->newcomer->replica_count + 1 &&
                 (donor == NULL || broker->replica_count > donor->replica_count)) {
                 donor = broker;
             }
