@@ -114,7 +114,9 @@ static void forget_if_due(struct group_coordinator *coordinator)
         coordinator->forget_topics_ms = INT64_MAX;
         consumer_table_forget_topics(coordinator->table);
     }
-    if (now_ms >= coordinator->expire_ms || coordinator->age_lead_ms != shard->age_lead_ms) {
+    bool is_clock_advanced =
+        coordinator->age_lead_ms != shard->age_lead_ms && data_age_deletion_time_ms(shard) != 0;
+    if (now_ms >= coordinator->expire_ms || is_clock_advanced) {
         coordinator->age_lead_ms = shard->age_lead_ms;
         coordinator->expire_ms = now_ms + EXPIRE_MS;
         consumer_table_set_time(coordinator->table, now_ms, data_age_deletion_time_ms(shard));

@@ -125,7 +125,8 @@ static void tick(void *state)
     struct txn_coordinator *coordinator = state;
     coordinator->age_check_ms =
         (int64_t)(io_now_ns(coordinator->shard->loop) / 1000000) + AGE_LEAD_CHECK_MS;
-    if (coordinator->age_lead_ms != coordinator->shard->age_lead_ms) {
+    if (coordinator->age_lead_ms != coordinator->shard->age_lead_ms &&
+        data_age_deletion_time_ms(coordinator->shard) != 0) {
         coordinator->age_lead_ms = coordinator->shard->age_lead_ms;
         txn_table_expire_soon(coordinator->table);
     }
