@@ -23,8 +23,8 @@
 #define SMALL_BYTES 2048 /* above the thread's cache, which also has blocks of other arenas */
 #define LARGE_BYTES (96u << 10)
 #define TOP_PAD_BYTES (128 << 10) /* glibc's default */
-/* After any mallopt(), glibc no longer adapts its thresholds.  These suit large requests. */
-#define MMAP_THRESHOLD_BYTES (8 << 20)
+/* After any mallopt(), glibc no longer adapts its thresholds.  These are its own maxima. */
+#define MMAP_THRESHOLD_BYTES (32 << 20)
 #define TRIM_THRESHOLD_BYTES (2 * MMAP_THRESHOLD_BYTES)
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;

@@ -37,7 +37,7 @@ struct io_job_thread {
     uint32_t job_count_peak; /* since the timer has started */
     struct io_timer shrink_timer;
     uint32_t thread_count;     /* without those that were told to end */
-    uint32_t thread_count_max; /* falls to thread_count when the system refuses a thread */
+    uint32_t thread_count_max; /* falls for a while when the system refuses a thread */
     pthread_mutex_t mutex;
     sem_t submitted;      /* posted for each job, and once more to end each thread */
     struct list waiting;  /* guarded */
@@ -132,7 +132,8 @@ static bool job_thread_has_grown(const struct io_job_thread *jobs)
 
 static void job_thread_watch(struct io_job_thread *jobs)
 {
-    if (job_thread_has_grown(jobs) && !io_timer_is_running(&jobs->shrink_timer)) {
+    bool was_refused = jobs->thread_count_max <= jobs->kind->more_threads_max;
+    if ((job_thread_has_grown(jobs) || was_refused) && !io_timer_is_running(&jobs->shrink_timer)) {
         jobs->job_count_peak = jobs->job_count;
         io_timer_start(jobs->loop, &jobs->shrink_timer, io_now_ns(jobs->loop) + SHRINK_NS);
     }
@@ -150,6 +151,7 @@ static void job_thread_shrink(struct io_timer *timer)
         jobs->thread_count--;
         sem_post(&jobs->submitted);
     }
+    jobs->thread_count_max = 1 + jobs->kind->more_threads_max;
     job_thread_watch(jobs);
 }
 
