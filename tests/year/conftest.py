@@ -3,6 +3,7 @@ import os
 import pathlib
 import platform
 import shutil
+import signal
 import sys
 import tempfile
 
@@ -56,4 +57,6 @@ def prepare_debian(mirror):
 @pytest.fixture(scope="session")
 def debian(pytestconfig):
     assert os.geteuid() == 0, "debootstrap, loop devices and namespaces need root"
+    for ending in signal.SIGTERM, signal.SIGHUP:
+        signal.signal(ending, signal.default_int_handler)  # the machines end on the way out
     return prepare_debian(pytestconfig.getoption("mirror"))

@@ -1,5 +1,6 @@
 """The cluster of the manual, with racks, a registry and a bucket, and the machine of its operator."""
 import contextlib
+import re
 import shutil
 import ssl
 import types
@@ -33,6 +34,11 @@ backup_retry_ms: {600_000 // SPEED}
 archive_orphan_retention_ms: 120000
 """
 CONFIGURE = Section("OPERATING", "Configure")
+
+
+def check_journal(journal):
+    crashes = faults_in(journal) or re.findall(r".*(?:code=dumped|code=killed|timed out\. Killing).*", journal)
+    assert not crashes, crashes
 
 
 class Fleet:
@@ -89,7 +95,8 @@ class Fleet:
     def scrap(self, broker):
         del self.brokers[broker.number]
         with contextlib.closing(broker), (self.logs / f"broker{broker.number}.log").open("a") as log:
-            print(broker.journal(), file=log)
+            print(journal := broker.journal(), file=log)
+        check_journal(journal)
 
     def scrap_all(self):
         with contextlib.ExitStack() as stack:
@@ -98,7 +105,7 @@ class Fleet:
 
     def check_services(self):
         for broker in self.brokers.values():
-            assert not faults_in(broker.journal())
+            check_journal(broker.journal())
             assert (broker.service("SubState"), broker.service("NRestarts")) == ("running", "0"), broker.journal()[-3000:]
 
     # ---- Clients ----

@@ -53,16 +53,18 @@ class BrokerHost(Host):
     def __init__(self, debian, directory, number):
         super().__init__(debian, directory, number)
         self.rack = "abc"[(number - 1) % 3]
-        self.device = None
+        self.disk = contextlib.ExitStack()
         self.insert_new_disk()
 
     def insert_new_disk(self):
-        if self.device:
-            run("losetup", "--detach", self.device)
+        """The kernel frees a detached loop device with its last user, even if the test is killed."""
+        self.disk.close()
         image = self.root.with_suffix(".disk")
         run("truncate", f"--size={DISK_BYTES}", image)
         run("mkfs.xfs", "-q", "-s", "size=4096", image)
         self.device = pathlib.Path(run("losetup", "--find", "--show", "--direct-io=on", "--sector-size=4096", image))
+        self.disk.enter_context(self.device.open("rb"))
+        run("losetup", "--detach", self.device)
         image.unlink()
 
     def mount_command(self):
@@ -101,5 +103,5 @@ class BrokerHost(Host):
                 "descriptors": len(list((process / "fd").iterdir())), "files": int(self.type(f"df --output=iused {DATA}").split()[1])}
 
     def close(self):
-        super().close()
-        run("losetup", "--detach", self.device)
+        with self.disk:
+            super().close()

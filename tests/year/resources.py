@@ -11,9 +11,10 @@ REST_SECONDS = 75
 
 
 def age(year):
-    """Lets four months pass. The shop and the clicks keep running."""
+    """Lets four more months pass, while the shop and the clicks keep running. The clock then returns, or new records would be old."""
+    year.days += 122
     year.shop.shop.may_expire = True
-    year.fleet.tool("fault", "advance-clock", "--by", "122d")
+    year.fleet.tool("fault", "advance-clock", "--by", f"{year.days}d")
     year.wait_until_none(year.visitors.remains, "the visitors' remains to expire")
     year.fleet.tool("fault", "clear")
     year.shop.audit()

@@ -85,7 +85,7 @@ def grow(year):
         year.alerts.scrape(fleet.brokers.values())
         replicas = re.findall(r"replicas ([\d,]+)", fleet.tool("topic", "describe", clicks.TOPIC).stdout)
         moved = sum(int(number) > fleet.last_id - 3 for number in ",".join(replicas).split(","))
-        assert 0 < moved <= 3 * clicks.PARTITIONS / 2, f"the new brokers have no fair share of the busiest topic: {replicas}"
+        assert abs(moved - clicks.PARTITIONS) <= 3, f"the new brokers have no fair share of the busiest topic: {replicas}"
 
 
 def shrink(year):

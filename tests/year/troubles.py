@@ -78,7 +78,7 @@ def lose_the_archive(year):
 def lose_the_cluster(year):
     """Only the orders from after the back-up's beginning may be lost."""
     fleet, shop = year.fleet, year.shop.shop
-    with year.event("loss of the cluster"):
+    with year.event("loss of the cluster", may_fire=["NoController"]):
         saved = len(shop.orders)
         routine.back_up(fleet)
         while year.applications:

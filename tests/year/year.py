@@ -14,6 +14,7 @@ def report(text):
 class Year:
     def __init__(self, fleet, alerts, shop, clicks, visitors):
         self.fleet, self.alerts, self.shop, self.clicks, self.visitors = fleet, alerts, shop, clicks, visitors
+        self.days = 0
         self.applications = [shop, clicks, visitors]
 
     def wait_until_none(self, obstacles, what):
