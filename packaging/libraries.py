@@ -16,6 +16,8 @@ GRANTS = (
     ("busybox", "GPL-2", "Free Software Foundation; version 2 dated June, 1991"),
     ("ca-certificates", "MPL-2.0", "License: MPL-2.0"),
     ("libc6*", "LGPL-2.1+", "Lesser General Public License as published by the Free Software Foundation; either version 2.1"),
+    # The file does not mention lib/et, whose sources state this licence.
+    ("libcom-err*", "MIT-SIPB", "e2fsprogs"),
     ("libgcc-* libstdc++*", "GPL-3+ with GCC-exception-3.1", "(v3 or later) with version 3.1 of the GCC Runtime Library Exception"),
     ("libgnutls*", "LGPL-2.1+", "main library is licensed under GNU Lesser General Public License (LGPL) version 2.1+"),
     ("libidn2-*", "LGPL-3+ or GPL-2+", "License: LGPL-3+ or GPL-2+"),
