@@ -72,23 +72,6 @@ def test_an_added_broker_is_reached_at_its_advertised_address(make_cluster):
     wait_for(lambda: f"Connected to broker 2 at localhost:{added.peer_port}" in first.log(), "the first calls it")
 
 
-def test_a_founder_is_followed_to_another_address(make_cluster):
-    """Each write needs both brokers, so the founder cannot register its address first."""
-    cluster = make_cluster(size=2, shards=2).start()
-    first, moved = cluster.brokers.values()
-    first.extra = {"controllers": f"[1@{first.host}:{first.peer_port}, 2@{moved.host}:{moved.peer_port}]"}
-    listed, other = moved.peer_port, cluster.ports.take()
-    for step, (restarted, port) in enumerate([(moved, other), (first, other), (moved, listed)]):
-        restarted.kill()
-        moved.peer_port = port
-        restarted.start()
-        cluster.wait_until_ready()
-        cluster.create_topic(f"t{step}", 4)
-        for partition in range(4):
-            cluster.tool("produce", f"t{step}", "--partition", partition, stdin="x\n")
-    first.wait_for_log(f"Broker 2 has moved to {moved.host}:{other}")
-
-
 def test_a_loopback_address_advertised_to_other_machines_is_warned_of(make_cluster):
     cluster = make_cluster(size=1)
     broker = cluster.brokers[1]

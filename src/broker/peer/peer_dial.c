@@ -367,9 +367,6 @@ uint16_t peer_port_advertised(const struct broker_shard *shard)
 bool peer_address_find(const struct broker_shard *shard, uint32_t broker_id,
                        char host[CLUSTER_HOST_BYTES_MAX + 1], uint16_t *port)
 {
-    if (peer_links_find_moved(shard->links, broker_id, host, port)) {
-        return true;
-    }
     for (size_t i = 0; i < shard->config->controller_count; i++) {
         const struct broker_config_member *member = &shard->config->controllers[i];
         if (member->id == broker_id) {

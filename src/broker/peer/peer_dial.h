@@ -80,9 +80,9 @@ bool peer_dial_may_send(const struct peer_dial *dial, const struct buf *frame);
 /* Returns the port of peer_advertised. */
 uint16_t peer_port_advertised(const struct broker_shard *shard);
 
-/* Finds the address at which a broker listens for other brokers: in the controllers list unless the
- * broker has moved, else as the broker registered, else as it stated when it connected.  Returns
- * false when the address is unknown. */
+/* Finds the address at which a broker listens for other brokers: in the controllers list, else as
+ * the broker registered, else as it stated when it connected.  Returns false when the address is
+ * unknown. */
 bool peer_address_find(const struct broker_shard *shard, uint32_t broker_id,
                        char host[CLUSTER_HOST_BYTES_MAX + 1], uint16_t *port);
 

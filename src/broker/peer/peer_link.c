@@ -43,7 +43,6 @@ struct peer_links {
     struct broker_shard *shard;
     struct map links;    /* broker id -> struct peer_link */
     struct map statuses; /* broker id -> struct peer_status of shard 0; empty on that shard */
-    struct map moves;    /* broker id -> struct move */
     struct io_timer ping;
     uint64_t ping_due_ns;
     uint64_t ping_turns;
@@ -94,73 +93,6 @@ static void link_dial(struct peer_link *link)
 static void retry_due(struct io_timer *timer)
 {
     link_dial(container_of(timer, struct peer_link, retry));
-}
-
-/* ---- A member of `controllers` at another address ---- */
-
-/* Comes only from the member's own PeerHello.  A stored address could lead a copy of the cluster to
- * the original. */
-struct move {
-    struct uuid incarnation;
-    char host[CLUSTER_HOST_BYTES_MAX + 1];
-    uint16_t port;
-    bool is_dialled; /* in place of the listed address */
-};
-
-/* Without TLS the list alone vouches for an address, and may name an encrypting tunnel. */
-static void note_move(struct peer_links *links, uint32_t broker_id, struct move stated)
-{
-    const struct broker_config *config = links->shard->config;
-    struct move *old = map_take(&links->moves, broker_id);
-    stated.is_dialled = old != NULL && old->is_dialled;
-    memory_free(old);
-    if (links->shard->broker->peer_tls == NULL || stated.port == 0) {
-        return;
-    }
-    for (size_t i = 0; i < config->controller_count; i++) {
-        const struct broker_config_member *member = &config->controllers[i];
-        if (member->id == broker_id &&
-            (member->port != stated.port || strcmp(member->host, stated.host) != 0)) {
-            struct move *move = memory_allocate(sizeof *move);
-            *move = stated;
-            map_put(&links->moves, broker_id, move);
-        }
-    }
-}
-
-/* Takes both addresses in turn.  A process that has responded at the listed one has not moved. */
-static void choose_next_address(const struct peer_link *link)
-{
-    struct move *move = map_get(&link->links->moves, link->broker_id);
-    if (move == NULL) {
-        return;
-    }
-    if (!link->status.is_attached) {
-        move->is_dialled = !move->is_dialled;
-    } else if (!move->is_dialled && uuid_equal(&move->incarnation, &link->dial.incarnation)) {
-        memory_free(map_take(&link->links->moves, link->broker_id));
-    }
-}
-
-static void warn_of_move(const struct peer_link *link)
-{
-    const struct move *move = map_get(&link->links->moves, link->broker_id);
-    if (move != NULL && move->is_dialled) {
-        trace_warn("Broker %" PRIu32 " has moved to %s:%u: correct its address in controllers",
-                   link->broker_id, move->host, move->port);
-    }
-}
-
-bool peer_links_find_moved(const struct peer_links *links, uint32_t broker_id,
-                           char host[CLUSTER_HOST_BYTES_MAX + 1], uint16_t *port)
-{
-    const struct move *move = map_get(&links->moves, broker_id);
-    if (move == NULL || !move->is_dialled) {
-        return false;
-    }
-    memcpy(host, move->host, sizeof move->host);
-    *port = move->port;
-    return true;
 }
 
 /* ---- Shard 0 as the link of all shards ---- */
@@ -253,7 +185,6 @@ static void link_ready(struct peer_dial *dial)
     trace_info("Connected to broker %" PRIu32 " at %s:%u", link->broker_id, dial->host, dial->port);
     replica_peer_attach(shard->replicas, link->broker_id, dial->stream);
     if (is_on_shard_0(link->links)) {
-        warn_of_move(link);
         shard->hooks->peer_connected(shard, link->broker_id);
         share_status(link);
     }
@@ -263,7 +194,6 @@ static void link_closed(struct peer_dial *dial, const char *reason, bool process
 {
     struct peer_link *link = link_of(dial);
     struct broker_shard *shard = link->links->shard;
-    choose_next_address(link);
     link->was_handshake_slow = strcmp(reason, IO_REASON_HANDSHAKE_TIMEOUT) == 0;
     if (link->status.is_attached || link->status.attached_ns == 0) {
         link->status.is_gone = process_gone; /* a later refusal may come from a firewall */
@@ -515,7 +445,6 @@ static void peer_links_new(struct broker_shard *shard)
     struct peer_links *links = memory_allocate_zeroed(sizeof *links);
     links->shard = shard;
     map_init(&links->links);
-    map_init(&links->moves);
     map_init(&links->statuses);
     io_timer_init(&links->ping, ping_due);
     shard->links = links;
@@ -652,7 +581,7 @@ void peer_links_update(struct peer_links *links)
 struct redial {
     struct shard_message message;
     uint32_t broker_id;
-    struct move stated;
+    struct uuid incarnation;
 };
 
 /* An open connection may lead to an earlier process: a broker that lost power did not close it, and
@@ -676,29 +605,21 @@ static void deliver_redial(struct shard *shard, struct shard_message *message)
     struct broker_shard *state = shard_owner(shard);
     struct peer_link *link =
         state->links != NULL ? map_get(&state->links->links, redial->broker_id) : NULL;
-    if (state->links != NULL) {
-        note_move(state->links, redial->broker_id, redial->stated);
-    }
     if (link != NULL) {
-        redial_link(link, &redial->stated.incarnation);
+        redial_link(link, &redial->incarnation);
     }
     memory_free(redial);
 }
 
 void peer_links_redial(struct broker_shard *shard, uint32_t broker_id,
-                       const struct uuid *incarnation, struct wire_string host, uint16_t port)
+                       const struct uuid *incarnation)
 {
-    struct move stated = {.incarnation = *incarnation};
-    if (host.length > 0 && host.length <= CLUSTER_HOST_BYTES_MAX) {
-        memcpy(stated.host, host.data, (size_t)host.length);
-        stated.port = port;
-    }
     for (uint32_t to = 0; to < shard->broker->shard_count; to++) {
         struct redial *redial = memory_allocate_zeroed(sizeof *redial);
         list_node_init(&redial->message.node);
         redial->message.deliver = deliver_redial;
         redial->broker_id = broker_id;
-        redial->stated = stated;
+        redial->incarnation = *incarnation;
         shard_post(shard->shard, to, &redial->message);
     }
 }
@@ -742,7 +663,6 @@ static void peer_links_free(struct broker_shard *shard)
     while ((status = peer_links_next(links, &position)) != NULL) {
         memory_free(status->reached);
     }
-    map_free_with_values(&links->moves);
     map_free(&links->statuses);
     map_free_with_values(&links->links);
     memory_free(links);

@@ -100,14 +100,9 @@ bool peer_links_find_introduced(const struct peer_links *links, uint32_t broker_
 /* Shard 0: tells whether a broker that this one dials has this address. */
 enum io_host_verdict peer_links_compare(struct peer_links *links, const struct io_address *address);
 /* A process of the broker has just connected to this one.  On all shards, links to the broker that
- * wait to dial again do so now, and links to an earlier process close.  Callable on any shard.
- * host, port: the address that the process advertises. */
+ * wait to dial again do so now, and links to an earlier process close.  Callable on any shard. */
 void peer_links_redial(struct broker_shard *shard, uint32_t broker_id,
-                       const struct uuid *incarnation, struct wire_string host, uint16_t port);
-/* Returns true while a member of `controllers` is dialled at the address that it advertises,
- * because the listed one has failed. */
-bool peer_links_find_moved(const struct peer_links *links, uint32_t broker_id,
-                           char host[CLUSTER_HOST_BYTES_MAX + 1], uint16_t *port);
+                       const struct uuid *incarnation);
 
 #define PEER_LINK_RESPONSE_NS 3000000000ull
 

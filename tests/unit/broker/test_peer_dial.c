@@ -34,12 +34,6 @@ _Noreturn void broker_abandon_outdated(struct wire_string message)
     abort();
 }
 
-bool peer_links_find_moved(const struct peer_links *links, uint32_t broker_id,
-                           char host[CLUSTER_HOST_BYTES_MAX + 1], uint16_t *port)
-{
-    return peer_links_find_introduced(links, broker_id, host, port);
-}
-
 bool peer_links_find_introduced(const struct peer_links *links, uint32_t broker_id,
                                 char host[CLUSTER_HOST_BYTES_MAX + 1], uint16_t *port)
 {

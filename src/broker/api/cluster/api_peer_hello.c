@@ -143,7 +143,6 @@ void api_peer_hello(struct request *request, struct peer_hello_request *hello)
     };
     connection_set_peer(connection, &peer);
     peer_links_introduce(request->shard->links, peer.broker_id, hello->peer_host, hello->peer_port);
-    peer_links_redial(request->shard, peer.broker_id, &peer.incarnation, hello->peer_host,
-                      hello->peer_port);
+    peer_links_redial(request->shard, peer.broker_id, &peer.incarnation);
     respond_with_profile(request, hello, WIRE_ERROR_NONE, "");
 }
