@@ -121,9 +121,6 @@ static enum wire_error check_offset(const struct consumer_table *table,
     if (is_longer(offset->metadata, table->limits.offset_metadata_length_max)) {
         return WIRE_ERROR_OFFSET_METADATA_TOO_LARGE;
     }
-    if (table->doubts_names && uuid_is_zero(&offset->topic_id)) {
-        return WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
-    }
     /* Accepts any number, as Kafka does: clients commit -2 for "from the earliest offset". */
     struct uuid present_id;
     switch (table->host.find_partition(table->host.owner, offset->topic, offset->partition,

@@ -189,7 +189,6 @@ struct consumer_table {
     int64_t now_ms;
     int64_t wall_ms;
     bool leads;
-    bool doubts_names;    /* doubt.h */
     bool doubts_metadata; /* doubt.h */
     uint64_t offset_count;
     uint64_t offsets_bytes; /* kept_offset_record_bytes() of committed and pending offsets */

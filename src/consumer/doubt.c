@@ -12,11 +12,6 @@ void consumer_table_set_doubt(struct consumer_table *table, bool doubts_metadata
     table->doubts_metadata = doubts_metadata;
 }
 
-void consumer_table_doubt_names(struct consumer_table *table, bool doubts_names)
-{
-    table->doubts_names = doubts_names;
-}
-
 static bool knows_topics_of(const struct consumer_group *group)
 {
     size_t position = 0;

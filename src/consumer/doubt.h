@@ -17,9 +17,6 @@ struct consumer_table;
 /* In doubt, sweeps spare the offsets of unknown partitions, and fetches of them get
  * COORDINATOR_LOAD_IN_PROGRESS.  Other offsets are served as always. */
 void consumer_table_set_doubt(struct consumer_table *table, bool doubts_metadata);
-/* While a name may belong to a newer topic than the host knows, commits without a topic id get
- * COORDINATOR_LOAD_IN_PROGRESS.  They would be dropped with the old topic. */
-void consumer_table_doubt_names(struct consumer_table *table, bool doubts_names);
 /* Returns true when the host knows the partition of every committed and pending offset. */
 bool consumer_table_knows_all_topics(const struct consumer_table *table);
 

@@ -1,16 +1,10 @@
 """Deletes a topic that consumer groups read, and creates it again under its name."""
-import concurrent.futures
-
 from confluent_kafka import Consumer
 
 from cluster import wait_for
 from messages import Client
-from network import both_ways
 from test_groups import OFFSETS_TOPIC, committed_offsets, fast_groups, fill
-from test_machines import machines  # noqa: F401
-from transactional import first_error
 
-COORDINATOR_LOAD_IN_PROGRESS = 14
 PARTITIONS = 4
 UNKNOWN_TOPIC_ID = 100
 NOTHING = [-1001] * PARTITIONS  # librdkafka's offset for "no commit"
@@ -101,39 +95,3 @@ def test_a_member_cannot_commit_for_a_recreated_topic(make_cluster):
     assert fetch(asked) == [(old, -1, UNKNOWN_TOPIC_ID), (new, -1, 0)]
     assert commit(new, 3) == 0
     assert fetch(asked[1:]) == fetch(None) == [(new, 3, 0)]
-
-
-def commit_behind_a_broken_link(cluster):
-    controller = cluster.start().controller()
-    lagging, other = (broker for broker in cluster.brokers.values() if broker is not controller)
-
-    def ask(broker, *request, **fields):
-        with Client(broker.kafka_port, host=broker.host) as client:
-            return client.ask(*request, **fields)
-
-    def create():
-        assert not first_error(ask(controller, "create_topics", 4, timeout_ms=30000, topics=[
-            {"name": "work", "num_partitions": -1, "replication_factor": -1, "assignments": [{"broker_ids": [other.number]}]}]))
-
-    def commit(group, offset):
-        return first_error(ask(lagging, "offset_commit", 8, group_id=group, topics=[
-            {"name": "work", "partitions": [{"committed_offset": offset}]}]))
-
-    create()
-    ask(lagging, "find_coordinator", 3, key="a")
-    (group,) = wait_for(lambda: [each for each in "abc" if commit(each, 7) == 0], "a group of that coordinator")
-    cluster.place.cut(both_ways([controller.number], [lagging.number]))
-    assert not first_error(ask(controller, "delete_topics", 4, topic_names=["work"], timeout_ms=30000))
-    create()
-    assert commit(group, 3) == COORDINATOR_LOAD_IN_PROGRESS
-    cluster.place.heal(both_ways([controller.number], [lagging.number]))
-    wait_for(lambda: commit(group, 3) == 0, "the commit")
-    (topic,) = ask(lagging, "offset_fetch", 7, group_id=group, topics=None)["topics"]
-    assert topic["partitions"][0]["committed_offset"] == 3
-
-
-def test_a_coordinator_that_misses_the_new_topic_takes_no_commit_for_the_old_one(machines, make_cluster):  # noqa: F811
-    cluster = make_cluster(tls=False, place=machines, allow_insecure="true", offsets_topic_partitions=3,
-                           offsets_topic_replication_factor=1)
-    with concurrent.futures.ThreadPoolExecutor(1, initializer=machines.enter) as at_switch:
-        at_switch.submit(commit_behind_a_broken_link, cluster).result()

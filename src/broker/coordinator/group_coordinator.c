@@ -14,7 +14,6 @@
 #include "broker/coordinator/share_host.h"
 #include "broker/coordinator/state_machine.h"
 #include "broker/route/topic_place.h"
-#include "broker/state/broker_process.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
 #include "consumer/consumer.h"
@@ -33,10 +32,6 @@
 /* A new coordinator with more offsets serves first, and looks for their topics at its first tick.
  */
 #define PROVE_AT_ONCE_OFFSETS_MAX 1000
-/* A creation waits longer than this for the brokers that the controller leader reaches. */
-#define METADATA_LAG_NS_MIN 1000000000ULL
-/* Commits go on after this time, because the cluster may have lost its controller. */
-#define METADATA_LAG_NS_MAX 30000000000ULL
 /* A batch of records may not be larger than this, whatever the topic allows its producers. */
 #define BATCH_BYTES_MAX (16u << 20)
 /* The rest of a snapshot is for members, and for commits that are on their way. */
@@ -158,20 +153,8 @@ static void warn_if_full(struct group_coordinator *coordinator)
     }
 }
 
-/* Returns true when clients may be using a topic that the shard's metadata lacks. */
-static bool misses_topics(const struct broker_shard *shard)
-{
-    if (shard->early_group_id < cluster_next_group_id(shard->metadata)) {
-        return false;
-    }
-    uint64_t lag_ns = io_now_ns(shard->loop) - shard->early_group_ns;
-    return lag_ns < METADATA_LAG_NS_MAX &&
-           (lag_ns >= METADATA_LAG_NS_MIN || shard->broker->lacks_controller);
-}
-
 static void set_doubt(struct group_coordinator *coordinator)
 {
-    consumer_table_doubt_names(coordinator->table, misses_topics(coordinator->shard));
     consumer_table_set_doubt(coordinator->table,
                              !metadata_proof_holds(&coordinator->proof, coordinator->shard));
 }

@@ -34,11 +34,6 @@ struct leader_news_message {
 
 void leader_feed_take(struct broker_shard *shard, const struct leader_news *news)
 {
-    uint64_t next_group_id = cluster_next_group_id(shard->metadata);
-    if (news->raft_group_id >= next_group_id && shard->early_group_id < next_group_id) {
-        shard->early_group_id = news->raft_group_id;
-        shard->early_group_ns = io_now_ns(shard->loop);
-    }
     bool is_new = leader_table_put(shard->leaders, news->raft_group_id, news->leader, news->term);
     if (news->in_sync.count > 0) {
         (void)leader_table_put_in_sync(shard->leaders, news->raft_group_id, news->term,

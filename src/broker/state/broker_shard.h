@@ -56,8 +56,6 @@ struct broker_shard {
     bool is_short_of_space;            /* free disk space is below the reserve (disk_space.h) */
     bool metadata_is_loaded; /* caught up with the controller's commit index once since the start */
     uint64_t metadata_loaded_ns;  /* time at which metadata_is_loaded became true */
-    uint64_t early_group_id;      /* a Raft group that was announced before the metadata had it */
-    uint64_t early_group_ns;      /* time of that announcement */
     uint64_t topic_deletions;     /* deletions seen in the metadata; a snapshot counts as one */
     uint64_t topic_changes;       /* changes of topics, replicas and racks, counted likewise */
     struct leader_table *leaders; /* known leaders of all groups */
