@@ -7,6 +7,7 @@ from manual import Section, adapted
 
 BROKER_DOWN = ("BrokerDown", "ScrapeFails", "PartitionsUnderReplicated")
 DISK_FULL = {"DiskLow", "DiskFull"}
+WRITES_WAIT = {"PartitionsUnderReplicated", "ProduceSlow", "DelayedRecordsStalled", "DeadLettersWait"}
 FLOOD, FLOOD_RECORD_BYTES = "logs.debug", 500_000
 
 
@@ -56,7 +57,7 @@ def fill_disks(year):
         return DISK_FULL - year.alerts.firing()
 
     fleet = year.fleet
-    with year.event("full disks", may_fire={*DISK_FULL, "PartitionsUnderReplicated"}):
+    with year.event("full disks", may_fire=DISK_FULL | WRITES_WAIT):
         fleet.create_topic(FLOOD, config="segment.bytes=64MiB")
         fleet.tool("topic", "reassign", FLOOD, "--replicas", routine.joined((fleet.rack(name)[0].number for name in "abc"), ","), "--wait")
         producer = Producer(year.clicks.librdkafka("admin"))

@@ -157,7 +157,7 @@ static void take(struct plan *plan, struct planned_partition *partition,
     plan->topics[partition->topic].first_count += position == 0;
 }
 
-/* Plans one move, from the broker with the most replicas that can give one.  That broker may fall
+/* Plans one move, from the broker with the most replicas that can give one.  The donor may fall
  * below the average, because other racks often can give nothing. */
 static bool take_one(struct plan *plan)
 {
