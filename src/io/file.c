@@ -27,7 +27,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define FILE_GATHER 1024
+#define FILE_GATHER 128
 
 struct io_file {
     _Atomic uint32_t references;
