@@ -22,8 +22,11 @@
 #define LARGE_FRAME_BYTES (256u << 10)
 #define LOAD_OVER_NS 3000000000ull /* by then idle logs have released the frames */
 #define HEAP_LOOK_NS 2000000000ull
-#define HEAP_FALL_BYTES_MIN (2u << 20) /* a fall is worth a trim from this size on, */
-#define HEAP_FALL_DIVISOR 8            /* and from this part of the heap on */
+#define HEAP_FALL_BYTES_MIN (2u << 20)     /* a fall is worth a trim from this size on, */
+#define HEAP_FALL_DIVISOR 8                /* and from this part of the heap on */
+#define SMALL_HEAP_BYTES (16u << 20)       /* is trimmed quickly, */
+#define SMALL_FALL_BYTES_MIN (256u << 10)  /* and so also after a small fall, */
+#define SMALL_FALL_PAUSE_NS 30000000000ull /* but less often */
 
 static void run(struct io_work *work)
 {
@@ -77,7 +80,12 @@ static void look_at_heap(struct io_timer *timer)
     uint64_t recent_bytes = io_process_take_memory_peak();
     trim->heap_bytes = recent_bytes > trim->heap_bytes ? recent_bytes : trim->heap_bytes;
     uint64_t fall_bytes = trim->heap_bytes - recent_bytes;
-    if (fall_bytes >= HEAP_FALL_BYTES_MIN && fall_bytes >= trim->heap_bytes / HEAP_FALL_DIVISOR) {
+    bool is_large_fall =
+        fall_bytes >= HEAP_FALL_BYTES_MIN && fall_bytes >= trim->heap_bytes / HEAP_FALL_DIVISOR;
+    bool is_small_fall = fall_bytes >= SMALL_FALL_BYTES_MIN &&
+                         trim->heap_bytes <= SMALL_HEAP_BYTES &&
+                         io_now_ns(table->shard->loop) >= trim->next_ns + SMALL_FALL_PAUSE_NS;
+    if (is_large_fall || is_small_fall) {
         trim->heap_bytes = recent_bytes;
         trim_soon(trim);
     }
