@@ -8,13 +8,15 @@ from year import report
 
 GROWTH_MAX = 1.1
 REST_SECONDS = 75
+AGED_SECONDS = 45  # retention and compaction look once in this time
 
 
 def age(year):
-    """Lets four more months pass, while the shop and the clicks keep running. The clock then returns, or new records would be old."""
-    year.days += 122
+    """Lets three more months pass, while the shop and the clicks keep running. The clock then returns, or new records would be old."""
+    year.days += 92
     year.shop.shop.may_expire = True
     year.fleet.tool("fault", "advance-clock", "--by", f"{year.days}d")
+    time.sleep(AGED_SECONDS)
     year.wait_until_none(year.visitors.remains, "the visitors' remains to expire")
     year.fleet.tool("fault", "clear")
     year.shop.audit()
@@ -47,7 +49,7 @@ def rest(year, first):
 
 def settle(year, first=None):
     """Ends a round, and returns its levels. first: those of the first round."""
-    with year.event("four months later"), year.visitors.paused():
+    with year.event("three months later"), year.visitors.paused():
         age(year)
         levels = rest(year, first)
         report(f"  {year.visitors.results} visitors, {len(year.shop.shop.orders)} orders, {dict(sorted(levels.items()))}")

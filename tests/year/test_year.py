@@ -37,6 +37,8 @@ def test_a_year_of_operations_loses_nothing_fires_the_right_alerts_and_leaks_not
         year = begin(stack, debian)
         routine.upgrade(year)
         routine.change_the_config(year)
+        with year.event("three months later"), year.visitors.paused():
+            resources.age(year)
         first_levels = None
         for lose_a_rack in troubles.lose_a_rack_for_a_while, troubles.lose_a_rack_for_good, troubles.lose_a_rack_for_a_while:
             routine.renew_certificates(year)
