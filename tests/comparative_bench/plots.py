@@ -36,5 +36,24 @@ def draw(figures: list[Figure], title: str, path: pathlib.Path) -> None:
     axes.set_xlabel(title)
     axes.spines[["top", "right"]].set_visible(False)
     axes.legend(frameon=False, ncols=len(COLOURS), loc="lower left", bbox_to_anchor=(0, 1))
+    save(picture, path)
+
+
+def draw_panels(panels: dict[str, dict[str, float]], path: pathlib.Path) -> None:
+    """Gives each figure a panel with a scale of its own, which begins at zero."""
+    picture = matplotlib.figure.Figure(figsize=(9, 0.55 * len(panels)), layout="constrained")
+    for axes, (title, values) in zip(picture.subplots(len(panels) // 2, 2).flat, panels.items(), strict=True):
+        bars = axes.barh(list(values), list(values.values()), color=[COLOURS[system] for system in values])
+        axes.bar_label(bars, [rounded(value) for value in values.values()], padding=4)
+        axes.set_title(title, loc="left", fontsize=10)
+        axes.set_xlim(0, max(values.values()) * 1.15)
+        axes.set_xticks([])
+        axes.tick_params(length=0)
+        axes.invert_yaxis()
+        axes.spines[["top", "right", "bottom"]].set_visible(False)
+    save(picture, path)
+
+
+def save(picture: matplotlib.figure.Figure, path: pathlib.Path) -> None:
     with matplotlib.rc_context({"svg.fonttype": "none", "svg.hashsalt": "race"}):
         picture.savefig(path, metadata={"Date": None, "Creator": None})

@@ -9,9 +9,8 @@ from collections.abc import Iterable, Mapping
 from usage import Usage, median_usage
 
 OURS = "Flotilla"
-PART = re.compile(r"(?P<mark><!-- (?P<chosen>chosen )?rows(?P<memory> on a memory disk)?: (?P<rows>[\w ]+) -->\n)"
+PART = re.compile(r"(?P<mark><!-- rows(?P<memory> on a memory disk)?: (?P<rows>[\w ]+) -->\n)"
                   r"(?P<table>.*?)(?P<end><!-- end -->)", re.DOTALL)
-TABLE_LINE = re.compile(r"^\| (.+?) \| (.+?) \|", re.MULTILINE)
 
 
 @dataclasses.dataclass
@@ -87,15 +86,13 @@ class Results:
         path.write_text("".join(json.dumps(dataclasses.asdict(figure)) + "\n" for figure in self.figures.values()))
 
     def record(self, page: str, heading: str, groups: Mapping[str, list[str]], is_in_memory: bool = False) -> str:
-        """Returns the page with a new table in each part whose rows have all run on its kind of disk. A part of
-        "chosen rows" gets only the figures that its table already has, in that order."""
+        """Returns the page with a new table in each part whose rows have all run on its kind of disk."""
         def renewed(part: re.Match[str]) -> str:
             rows = expanded(part["rows"].split(), groups)
-            own = {key: figure for key, figure in self.figures.items() if figure.row in rows}
-            if {figure.row for figure in own.values()} != rows or bool(part["memory"]) != is_in_memory:
+            own = [figure for figure in self.figures.values() if figure.row in rows]
+            if {figure.row for figure in own} != rows or bool(part["memory"]) != is_in_memory:
                 return part[0]
-            keys = TABLE_LINE.findall(part["table"]) if part["chosen"] else own
-            return f"{part['mark']}{heading}\n\n{table_of([own[key] for key in keys if key in own])}\n{part['end']}"
+            return f"{part['mark']}{heading}\n\n{table_of(own)}\n{part['end']}"
 
         return PART.sub(renewed, page)
 

@@ -1,6 +1,7 @@
 """The benchmark's table shows medians of the ratios within each round."""
 import unittest
 
+import headline
 from results import Results, rounded
 from usage import Usage
 
@@ -30,14 +31,16 @@ class TableTest(unittest.TestCase):
         self.assertEqual(results.record(page.format("old"), "Today.", {}),
                          page.format("Today.\n\n| work | unit | Flotilla |\n| --- | --- | --- |\n| start | s | 1 |\n"))
 
-    def test_a_part_of_chosen_rows_keeps_its_choice_and_order(self) -> None:
+    def test_the_headline_takes_medians_without_spread_and_limit(self) -> None:
         results = Results()
-        results.row = "start"
-        for unit in ("s", "%", "MB"):
-            results.add("start", unit, "Flotilla", 1)
-        page = ("<!-- chosen rows: start -->\nToday.\n\n| work | unit | Flotilla |\n| --- | --- | --- |\n"
-                "| start | MB | {0} |\n| start | s | {0} |\n\n<!-- end -->")
-        self.assertEqual(results.record(page.format(7), "Today.", {}), page.format(1))
+        for ours in (1000, 2000, 4000):
+            results.add("produce", "k/s", "Flotilla", ours, Usage(disk=0.95))
+            results.add("produce", "k/s", "Kafka", 0.5, Usage(jit=0.2))
+        self.assertEqual(headline.medians(results.table()), {("produce", "k/s", "Flotilla"): 2000, ("produce", "k/s", "Kafka"): 0.5})
+
+    def test_the_headline_has_the_recorded_figures(self) -> None:
+        page = headline.PAGE.read_text()
+        self.assertEqual(headline.renewed(page, headline.medians(headline.ALL_RESULTS.read_text())), page)
 
     def test_a_group_stands_for_all_its_rows(self) -> None:
         results = Results()

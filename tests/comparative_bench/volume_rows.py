@@ -13,7 +13,7 @@ from ceiling import random_batch
 from contest import LIBRDKAFKA_QUEUE, P50, P99, Bench
 from full_topic import FullTopic, measure
 from results import OURS
-from systems import Answer, Flotilla, Kafka, KafkaSpeaker, System
+from systems import Answer, Flotilla, Kafka, KafkaSpeaker, System, run_generator
 from traffic import Cap
 from usage import percent, stage_means
 
@@ -98,6 +98,12 @@ class Stand:
         """Returns the bytes a second of plain writers on the volume."""
         return machine.rolling_writers_rate(self.volume.directory, seconds, writers, SEGMENT_BYTES[12])
 
+    def without_broker(self, flags: dict[str, object], seconds: int) -> Answer:
+        """Runs a load against librdkafka's mock broker, which has no disk and no consumer. This shows the client's own limit."""
+        flags = {**flags, "test.mock.num.brokers": 1, "topic": "mock", "partitions": 4, "seconds": seconds}
+        return run_generator([str(self.bench.places.build / "tests/comparative_bench/bench_load"), "produce",
+                              *(f"{key}={value}" for key, value in flags.items())])
+
     def note(self, work: str, name: str, answer: Answer) -> None:
         traffic, seconds, size = answer["traffic"], answer["seconds"], answer["bytes"]
         self.bench.note(work, "MB/s", name, answer["durable_rate"] / 1e6, None if answer["usage"].disk is None else answer)
@@ -178,6 +184,9 @@ def alone(stand: Stand) -> None:
         stand.note(work, system.name, answer)
         stand.bench.note(work, f"MB/s of {writers.files} plain writers", system.name, plain / 1e6)
         stand.bench.note(work, "% of the plain writers' rate", system.name, 100 * answer["durable_rate"] / plain)
+        if system.name == OURS:
+            mock = stand.without_broker({"size": 1024}, stand.bench.seconds)
+            stand.bench.note(work, "MB/s of the client's mock broker", OURS, mock["count"] * 1024 / mock["seconds"] / 1e6)
 
 
 @contextlib.contextmanager
@@ -200,14 +209,16 @@ def latency(stand: Stand, has_bulk: bool) -> None:
     work, seconds = "lasting, one broker, 1,000 messages/s" + " beside 60 MB/s" * has_bulk, stand.short_seconds
     # In this process, the plain writer would wait for the consumer's hold on the interpreter.
     writer = stand.stack.enter_context(multiprocessing.get_context("spawn").Pool(1))
-    stand.start_all(1, 12, has_kafka=False, segment_bytes=SLOW_SEGMENT_BYTES)
+    stand.start_all(1, 12, has_kafka=not has_bulk, segment_bytes=SLOW_SEGMENT_BYTES)
     if has_bulk:
         for topics in stand.topics.values():
             topics.append(FullTopic(topics[0].system, "bulk", 12, SEGMENT_BYTES[12]))
     for system, answer in stand.contest(load, seconds):
         bulk = stand.topics[system][1:]
-        with bulk[0].consumed() if bulk else contextlib.nullcontext(), bulk_load(bulk, seconds):
+        with bulk[0].consumed() if bulk else contextlib.nullcontext(), bulk_load(bulk, seconds * (2 if system.name == OURS else 1)):
             plain = writer.apply(machine.paced_writer_p99_milliseconds, (stand.volume.directory, SINGLE_RATE, seconds))
+            if system.name == OURS:
+                stand.bench.note(work, "p99 ms of the client's mock broker", OURS, stand.without_broker(SINGLE, seconds)["p99"])
         stand.note(work, system.name, answer)
         stand.bench.note(work, "p99 ms of a plain writer that flushes", system.name, plain)
         stand.bench.note(work, "times the plain writer's p99", system.name, answer["p99"] / plain)
