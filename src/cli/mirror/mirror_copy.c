@@ -162,7 +162,8 @@ static struct fetch_partition next_fetch_of(const struct mirror_partition *parti
     bool has_history = partition->next_offset > partition->source_start_offset;
     return (struct fetch_partition){
         .partition = partition->from,
-        .start = {MAX(partition->next_offset, partition->source_start_offset), FETCH_BYTES_MAX},
+        .start = {.offset = MAX(partition->next_offset, partition->source_start_offset),
+                  .bytes_max = FETCH_BYTES_MAX},
         .current_leader_epoch = partition->from->leader_epoch,
         .last_fetched_epoch = has_history ? partition->epoch : -1};
 }
