@@ -70,7 +70,7 @@
     X(TRANSACTIONAL_ID_AUTHORIZATION_FAILED, 53, false, "no right to the transactional id") \
     X(SECURITY_DISABLED, 54, false, "security is switched off") \
     X(OPERATION_NOT_ATTEMPTED, 55, false, "not tried, because another part of the request failed") \
-    X(KAFKA_STORAGE_ERROR, 56, true, "the broker's disk failed") \
+    X(KAFKA_STORAGE_ERROR, 56, true, "the broker's disk or archive failed") \
     X(LOG_DIR_NOT_FOUND, 57, false, "the broker has no such log directory") \
     X(SASL_AUTHENTICATION_FAILED, 58, false, "the credentials were refused") \
     X(UNKNOWN_PRODUCER_ID, 59, false, "the broker remembers nothing of this producer id") \

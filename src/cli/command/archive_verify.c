@@ -94,6 +94,12 @@ static int run_archive_verify(const struct tool_options *options)
         }
     }
     progress_end();
+    for (int32_t i = 0; i < admin->topic_count; i++) {
+        if (admin->topics[i].is_deleted) {
+            tool_fail("warning: skipped the topic %s, which the cluster no longer lists",
+                      admin->topics[i].name);
+        }
+    }
     int status = tool_report(
         options,
         json_pack("{sI sI sI sI}", "partitions", tally.partitions, "failed_partitions",
@@ -109,7 +115,8 @@ const struct tool_command command_archive_verify = {
     .usage = "[TOPIC...]",
     .text = "Reads all records that tiered topics have in the archive alone.",
     .details = "The leaders download and check them, except those that are in their caches. "
-               "A partition ends at its first unreadable offset, and the exit status is then 1.",
+               "A partition ends at its first unreadable offset, and the exit status is then 1. "
+               "The command reads no back-up; use flotilla backup verify for those.",
     .examples = TOOL_EXAMPLES("flotilla archive verify events"),
     .positionals_max = TOOL_ANY_COUNT,
     .run = run_archive_verify,
