@@ -234,6 +234,24 @@ def test_decommissioning_is_refused_when_too_few_brokers_would_remain(three):
     assert not rows(three)[2]["leaving"]
 
 
+def test_successors_take_the_place_of_all_founders_in_controllers(three):
+    three.create_topic(TOPIC, 4, 3)
+    load = Load(three, TOPIC)
+    for founder in 1, 2, 3:
+        add_broker(three, founder + 3)
+        three.wait_until_ready()
+        decommission(three, founder)
+    for broker in three.brokers.values():
+        broker.extra["controllers"] = "[" + ", ".join(f"{n}@{each.host}:{each.peer_port}" for n, each in three.brokers.items()) + "]"
+    three.brokers[6].replace_disk()
+    wait_for_voters(three, {4, 5, 6}, {4, 5, 6})
+    three.tool("cluster", "health", "--wait", "1m")
+    three.brokers[4].stop()
+    three.brokers[4].start()
+    three.wait_until_ready()
+    prove(three, load)
+
+
 def test_decommissioning_is_cancelled(three):
     add_broker(three, 4)
     three.wait_until_ready()
