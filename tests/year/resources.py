@@ -13,6 +13,7 @@ AGED_SECONDS = 45  # retention and compaction look once in this time
 
 def age(year):
     """Lets three more months pass, while the shop and the clicks keep running. The clock then returns, or new records would be old."""
+    year.visitors.audit()
     year.days += 92
     year.shop.shop.may_expire = True
     year.fleet.tool("fault", "advance-clock", "--by", f"{year.days}d")

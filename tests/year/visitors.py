@@ -13,6 +13,8 @@ GUEST_BOOK, CATALOGUE = "visitors.book", "visitors.catalogue"
 CONFIGS = [{}, {"cleanup.policy": "compact", "segment.bytes": 4000},
            {"remote.storage.enable": "true", "segment.bytes": 4000, "local.retention.bytes": 100_000}]
 PARTITIONS, BATCHES, RECORD_BYTES = 4, 3, 3000
+REMAINS = {"groups": ("group", "list"), "transactional ids": ("transaction", "list"),
+           "records": ("consume", GUEST_BOOK, "--exit", "--format", "%k")}
 UNANSWERED = {KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._TIMED_OUT_QUEUE, KafkaError._WAIT_COORD,
               KafkaError.REQUEST_TIMED_OUT, KafkaError.NOT_CONTROLLER, KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_NOT_AVAILABLE,
               KafkaError.COORDINATOR_LOAD_IN_PROGRESS}
@@ -36,6 +38,7 @@ def repeat(request, done_already=None):
 class Visitors(Application):
     def __init__(self, fleet):
         super().__init__(fleet)
+        self.audited = 0
         fleet.create_topic(GUEST_BOOK, 3, "remote.storage.enable=true,segment.bytes=30000,local.retention.bytes=1")
         fleet.create_topic(CATALOGUE)
         fleet.create_user(USER, f"all --topic-prefix {USER} --group-prefix {USER} --transactional-id-prefix {USER}")
@@ -81,8 +84,13 @@ class Visitors(Application):
         repeat(lambda: self.administer(AdminClient.delete_topics, name), KafkaError.UNKNOWN_TOPIC_OR_PART)
         self.results += 1
 
+    def audit(self):
+        """Checks what the visitors since the last audit have left."""
+        keys = self.fleet.tool(*REMAINS["records"]).stdout.split()
+        assert sorted(keys) == sorted([f"{USER}-{number}" for number in range(self.audited, self.results)] * BATCHES)
+        assert self.remains() == list(REMAINS)
+        self.audited = self.results
+
     def remains(self):
         """Returns the kinds of things that have not expired."""
-        lists = {"groups": ("group", "list"), "transactional ids": ("transaction", "list"),
-                 "records": ("consume", GUEST_BOOK, "--exit", "--format", "%k")}
-        return [kind for kind, command in lists.items() if f"{USER}-" in self.fleet.tool(*command).stdout]
+        return [kind for kind, command in REMAINS.items() if f"{USER}-" in self.fleet.tool(*command).stdout]
