@@ -35,8 +35,14 @@ class TableTest(unittest.TestCase):
         results = Results()
         for ours in (1000, 2000, 4000):
             results.add("produce", "k/s", "Flotilla", ours, Usage(disk=0.95))
-            results.add("produce", "k/s", "Kafka", 0.5, Usage(jit=0.2))
+            results.add("produce", "k/s", "Kafka", 0.5, Usage())
         self.assertEqual(headline.medians(results.table()), {("produce", "k/s", "Flotilla"): 2000, ("produce", "k/s", "Kafka"): 0.5})
+
+    def test_the_headline_refuses_a_kafka_that_was_not_warm(self) -> None:
+        results = Results()
+        results.add(headline.PART_LOAD, "MB/s", "Kafka", 60, Usage(jit=0.2))
+        with self.assertRaisesRegex(SystemExit, headline.PART_LOAD):
+            headline.renewed(headline.PAGE.read_text(), headline.medians(f"{results.table()}\n{headline.ALL_RESULTS.read_text()}"))
 
     def test_the_headline_has_the_recorded_figures(self) -> None:
         page = headline.PAGE.read_text()

@@ -21,8 +21,8 @@ class LimitTest(unittest.TestCase):
 
     def test_no_limit_is_invented(self) -> None:
         self.assertEqual(Usage(processor=0.89, brokers=0.2, client=0.6, client_thread=0.7, disk=0.3, disk_busy=1).verdict(),
-                         "none: processor 89 % (brokers 20 %, client 60 %), disk 30 % (busy 100 %)")
-        self.assertEqual(Usage(processor=0.4, brokers=0.4).verdict(), "none: processor 40 % (brokers 40 %, client 0 %)")
+                         "no single limit: processor 89 % (brokers 20 %, client 60 %), disk 30 % (busy 100 %)")
+        self.assertEqual(Usage(processor=0.4, brokers=0.4).verdict(), "no single limit: processor 40 % (brokers 40 %, client 0 %)")
 
     def test_plain_writers_take_the_shape_of_a_load(self) -> None:
         self.assertEqual(machine.writers_like(12, 3, 12 * 163_000), (36, 40 * 4096))

@@ -43,7 +43,7 @@ class Usage:
         disk = "" if self.disk is None else f"disk {percent(self.disk)} (busy {percent(self.disk_busy)})"
         fullest = max(self.processor, self.disk or 0, self.client_thread)
         if fullest < NEAR_SHARE:
-            return f"none: {processor}" + (f", {disk}" if disk else "")
+            return f"no single limit: {processor}" + (f", {disk}" if disk else "")
         if fullest == self.disk:
             return disk
         if fullest == self.client_thread:

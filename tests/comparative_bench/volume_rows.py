@@ -27,12 +27,13 @@ RETENTION_CHECK_MS = 500
 WARM_FACTOR = 4  # times the warm-up of other loads, for each broker
 WARM_STEP_SECONDS = 10
 MANY_SHARDS = 16
-BATCHES = {16: (100, 150), 64: (1024, 62)}  # size and count of the records, by KB
+BATCHES = {16: (100, 150), 64: (1024, 62), 1000: (1024, 960)}  # size and count of the records, by KB
 SINGLE_RATE = 1000
 SINGLE: dict[str, object] = {"size": 1024, "rate": SINGLE_RATE, "spread": 1, "linger.ms": 0}
 BULK: dict[str, object] = {"size": 60_000, "rate": 1000, "spread": 1, "linger.ms": 100}
 
 Load = Callable[[FullTopic, int], Answer]  # takes the seconds
+FULL_SPEED: Load = functools.partial(FullTopic.produce, flags={"size": 1024})
 
 
 class Stand:
@@ -46,6 +47,7 @@ class Stand:
         self.stack, self.is_capped = stack, is_capped
         self.seconds = bench.lasting_seconds
         self.short_seconds = max(SECONDS_MIN, self.seconds // SHORT_DIVISOR)
+        self.disk_rate = 0.0
         self.topics: dict[System, list[FullTopic]] = {}  # the load goes to the first
 
     def start(self, system: KafkaSpeaker, partitions: int, segment_bytes: int = 0) -> None:
@@ -60,6 +62,11 @@ class Stand:
         for system in self.stack.enter_context(self.bench.clusters(size)):
             assert isinstance(system, KafkaSpeaker)
             self.start(system, partitions, segment_bytes)
+
+    def start_unrecycled(self, name: str, size: int, partitions: int) -> None:
+        system = self.stack.enter_context(Flotilla(name, self.bench.places, size))
+        system.configure("segment.recycle.ms", 0)
+        self.start(system, partitions)
 
     def restart_under_cap(self) -> None:
         """The topics were filled without the cap, to save time. No broker may remember that faster device."""
@@ -98,6 +105,10 @@ class Stand:
         """Returns the bytes a second of plain writers on the volume."""
         return machine.rolling_writers_rate(self.volume.directory, seconds, writers, SEGMENT_BYTES[12])
 
+    def measure_disk(self) -> None:
+        """Serves the rows that have no cap, and no plain writers of their own."""
+        self.disk_rate = self.plain_rate(machine.Writers(), 1)
+
     def without_broker(self, flags: dict[str, object], seconds: int) -> Answer:
         """Runs a load against librdkafka's mock broker, which has no disk and no consumer. This shows the client's own limit."""
         flags = {**flags, "test.mock.num.brokers": 1, "topic": "mock", "partitions": 4, "seconds": seconds}
@@ -106,7 +117,9 @@ class Stand:
 
     def note(self, work: str, name: str, answer: Answer) -> None:
         traffic, seconds, size = answer["traffic"], answer["seconds"], answer["bytes"]
-        self.bench.note(work, "MB/s", name, answer["durable_rate"] / 1e6, None if answer["usage"].disk is None else answer)
+        if answer["usage"].disk is None:
+            answer["usage"].disk = answer["usage"].written_rate / self.disk_rate
+        self.bench.note(work, "MB/s", name, answer["durable_rate"] / 1e6, answer)
         figures = {"bytes to disk for a byte of a replica": traffic.written_bytes / size / answer["replicas"],
                    "write requests/s": traffic.writes / seconds, "cache flushes/s": traffic.flushes / seconds,
                    "CPU s a GB": answer["cpu"] * 1e9 / size}
@@ -123,12 +136,24 @@ def repeating(kilobytes: int, connections: int = 1) -> Load:
     return functools.partial(FullTopic.repeat, batch=random_batch(*BATCHES[kilobytes]), connections=connections)
 
 
-def unrecycled(stand: Stand) -> None:
-    broker = stand.stack.enter_context(Flotilla(OURS, stand.bench.places, 1))
-    broker.configure("segment.recycle.ms", 0)
-    stand.start(broker, 12)
-    for system, answer in stand.contest(repeating(16), stand.short_seconds):
-        stand.note("capped, 12 partitions, 16 KB batches, no recycling", system.name, answer)
+def paced(megabytes: int) -> Load:
+    flags: dict[str, object] = {"size": 1024, "rate": megabytes * 10**6 // 1024, "spread": 1, "linger.ms": 5}
+    return functools.partial(FullTopic.produce, flags=flags)
+
+
+def unrecycled(stand: Stand, partitions: int, kilobytes: int) -> None:
+    stand.start_unrecycled(OURS, 1, partitions)
+    for system, answer in stand.contest(repeating(kilobytes), stand.seconds):
+        stand.note(f"capped, {partitions} partitions, {kilobytes} KB batches, no recycling", system.name, answer)
+
+
+def recycling(stand: Stand, work: str, size: int, load: Load) -> None:
+    """Shows how much of the difference to the baseline is due to recycling."""
+    stand.measure_disk()
+    stand.start_all(size, 12, has_kafka=False)
+    stand.start_unrecycled("no recycling", size, 12)
+    for system, answer in stand.contest(load, stand.short_seconds):
+        stand.note(work, system.name, answer)
 
 
 def capped(stand: Stand, partitions: int, kilobytes: int) -> None:
@@ -137,8 +162,8 @@ def capped(stand: Stand, partitions: int, kilobytes: int) -> None:
         stand.note(f"capped, {partitions} partitions, {kilobytes} KB batches", system.name, answer)
 
 
-def shards(stand: Stand, partitions: int, kilobytes: int) -> None:
-    bench, work = stand.bench, f"capped, {partitions} partitions, {kilobytes} KB batches"
+def compare_shards(stand: Stand, partitions: int, load_name: str, load: Load) -> None:
+    bench, work = stand.bench, f"capped, {partitions} partitions, {load_name}"
     builds = {OURS: bench.places.build} | ({"baseline": bench.baseline} if bench.baseline else {})
     variants: dict[System, tuple[str, int]] = {}
     for name, programs in builds.items():
@@ -147,7 +172,7 @@ def shards(stand: Stand, partitions: int, kilobytes: int) -> None:
             stand.start(broker, partitions)
             variants[broker] = name, count
     rates: dict[tuple[str, int], list[float]] = {variant: [] for variant in variants.values()}
-    for system, answer in stand.contest(repeating(kilobytes), stand.short_seconds):
+    for system, answer in stand.contest(load, stand.short_seconds):
         name, count = variants[system]
         stand.note(f"{work}, {count} shard{'s' * (count > 1)}", name, answer)
         rates[name, count].append(answer["durable_rate"])
@@ -156,14 +181,20 @@ def shards(stand: Stand, partitions: int, kilobytes: int) -> None:
             bench.note(f"{work}, {MANY_SHARDS} shards", "share of one shard's rate", name, many / one)
 
 
+def shards(stand: Stand, partitions: int, kilobytes: int) -> None:
+    compare_shards(stand, partitions, f"{kilobytes} KB batches", repeating(kilobytes))
+
+
+def shards_part(stand: Stand) -> None:
+    compare_shards(stand, 100, "20 MB/s of 1 KiB, linger 5 ms", paced(20))
+
+
 def part(stand: Stand, partitions: int, megabytes: int) -> None:
     work = f"{'capped' if stand.is_capped else 'lasting'}, {partitions} partitions, {megabytes} MB/s of 1 KiB, linger 5 ms"
-    flags: dict[str, object] = {"size": 1024, "rate": megabytes * 10**6 // 1024, "spread": 1, "linger.ms": 5}
-    plain = 0 if stand.is_capped else stand.plain_rate(machine.Writers(), 1)
+    if not stand.is_capped:
+        stand.measure_disk()
     stand.start_all(1, partitions, has_kafka=not stand.is_capped)
-    for system, answer in stand.contest(functools.partial(FullTopic.produce, flags=flags), stand.short_seconds):
-        if plain:
-            answer["usage"].disk = answer["usage"].written_rate / plain
+    for system, answer in stand.contest(paced(megabytes), stand.short_seconds):
         stand.note(work, system.name, answer)
 
 
@@ -178,7 +209,7 @@ def ceiling(stand: Stand) -> None:
 def alone(stand: Stand) -> None:
     work, writers = "lasting, one broker, 1 KiB", machine.writers_like(12, 1, LIBRDKAFKA_QUEUE * 1024)
     stand.start_all(1, 12, has_kafka=True)
-    for system, answer in stand.contest(functools.partial(FullTopic.produce, flags={"size": 1024}), stand.seconds):
+    for system, answer in stand.contest(FULL_SPEED, stand.seconds):
         plain = stand.plain_rate(writers, stand.short_seconds)
         answer["usage"].disk = answer["usage"].written_rate / plain
         stand.note(work, system.name, answer)
@@ -209,6 +240,7 @@ def latency(stand: Stand, has_bulk: bool) -> None:
     work, seconds = "lasting, one broker, 1,000 messages/s" + " beside 60 MB/s" * has_bulk, stand.short_seconds
     # In this process, the plain writer would wait for the consumer's hold on the interpreter.
     writer = stand.stack.enter_context(multiprocessing.get_context("spawn").Pool(1))
+    stand.measure_disk()
     stand.start_all(1, 12, has_kafka=not has_bulk, segment_bytes=SLOW_SEGMENT_BYTES)
     if has_bulk:
         for topics in stand.topics.values():
@@ -232,12 +264,18 @@ def variants_of(row: Callable[..., None], pattern: str, key: str, values: list[i
             for partitions in SEGMENT_BYTES for value in values}
 
 
-CAPPED_GROUPS = {"capped": variants_of(capped, "capped_{}_{}kb", "kilobytes", [64, 16]) | {"capped_unrecycled": unrecycled},
-                 "shards": variants_of(shards, "shards_{}_{}kb", "kilobytes", [64, 16]),
+CAPPED_GROUPS = {"capped": variants_of(capped, "capped_{}_{}kb", "kilobytes", [64, 16]),
+                 "unrecycled": variants_of(unrecycled, "unrecycled_{}_{}kb", "kilobytes", [16]),
+                 "shards": variants_of(shards, "shards_{}_{}kb", "kilobytes", [64, 16]) | {"shards_part": shards_part},
                  "capped_part": variants_of(part, "capped_part_{}_{}mb", "megabytes", [20, 60])}
 GROUPS: dict[str, Rows] = {
     "uncapped": {"lasting_ceiling": ceiling, "lasting_alone": alone, "lasting_p99": functools.partial(latency, has_bulk=False),
                  "lasting_p99_bulk": functools.partial(latency, has_bulk=True)},
+    "recycling": {
+        "recycling_ceiling": functools.partial(recycling, work="three brokers, 16 KB batches", size=3, load=repeating(16, connections=2)),
+        "recycling_alone": functools.partial(recycling, work="one broker, 1 KiB from librdkafka", size=1, load=FULL_SPEED),
+        "recycling_prepared": functools.partial(recycling, work="one broker, 1 KiB in prepared batches of 1 MB", size=1,
+                                                load=repeating(1000))},
     "part": variants_of(part, "part_{}_{}mb", "megabytes", [20, 60]), **CAPPED_GROUPS}
 ROWS = {name: row for rows in GROUPS.values() for name, row in rows.items()}
 CAPPED_ROWS = {name for rows in CAPPED_GROUPS.values() for name in rows}
