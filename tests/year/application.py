@@ -50,4 +50,4 @@ class Application:
         return {"bootstrap.servers": "10.1.0.1:9093,10.1.0.2:9093,10.1.0.3:9093", "security.protocol": "SASL_SSL",
                 "ssl.ca.location": str(self.fleet.ca), "sasl.mechanism": "SCRAM-SHA-512", "sasl.username": user,
                 "sasl.password": self.fleet.password(user), "socket.timeout.ms": 6000, "socket.connection.setup.timeout.ms": 3000,
-                "log_level": 2, "error_cb": lambda _: None}
+                "topic.metadata.refresh.interval.ms": 10_000, "log_level": 2, "error_cb": lambda _: None}

@@ -71,6 +71,7 @@ class Visitors(Application):
         consumer = Consumer(self.librdkafka(USER) | {"group.id": name, "enable.auto.commit": False, "auto.offset.reset": "earliest"})
         repeat(lambda: consumer.commit(offsets=[TopicPartition(CATALOGUE, 0, 0)], asynchronous=False))
         consumer.subscribe([name])
+        wait_for(lambda: has_all() or consumer.assignment(), f"the assignment of {name}")
         wait_for(has_all, f"the records of {name}")
         assert sorted(found.values()) == [(partition, number) for partition in range(PARTITIONS) for number in range(BATCHES)]
         consumer.close()
