@@ -16,7 +16,6 @@
 #include "io/address.h"
 #include "io/heap_trim.h"
 
-#include <errno.h>
 #include <gnutls/abstract.h>
 #include <microhttpd.h>
 #include <pthread.h>
@@ -527,19 +526,21 @@ static bool start_daemon(struct http_port *port, char *error, size_t error_size)
 {
     const struct listener_config *listener = port->setup.listener;
     struct io_address address;
-    struct sockaddr_storage storage;
     const char *host = strcmp(listener->host, "localhost") == 0 ? "127.0.0.1" : listener->host;
     if (!io_address_parse(&address, host, listener->port)) {
         snprintf(error, error_size, "%s: '%s' is not an address", port->setup.key, listener->host);
         return false;
     }
-    io_address_to_kernel(&address, &storage);
+    /* libmicrohttpd would not tell why a bind has failed. */
+    int fd = io_address_listen(&(struct io_listener_options){.address = address});
+    if (fd < 0) {
+        snprintf(error, error_size, "%s %s:%u: %s", port->setup.key, listener->host, listener->port,
+                 strerror(-fd));
+        return false;
+    }
     /* poll(), because select() cannot watch descriptors from 1,024 on, and a broker with many
      * partitions has more. */
     unsigned int flags = MHD_USE_POLL_INTERNAL_THREAD | MHD_ALLOW_SUSPEND_RESUME;
-    if (address.family == 6) {
-        flags |= MHD_USE_DUAL_STACK; /* [::] accepts IPv4 clients too, as the other listeners do */
-    }
     char priorities[] = ADMIN_TLS_PRIORITIES;
     struct MHD_OptionItem tls_options[3] = {{MHD_OPTION_END, 0, NULL}};
     if (port->tls != NULL) {
@@ -549,7 +550,7 @@ static bool start_daemon(struct http_port *port, char *error, size_t error_size)
             (struct MHD_OptionItem){MHD_OPTION_HTTPS_CERT_CALLBACK, 0, give_no_certificate};
     }
     struct MHD_OptionItem options[] = {
-        {MHD_OPTION_SOCK_ADDR, 0, &storage},
+        {MHD_OPTION_LISTEN_SOCKET, fd, NULL},
         {MHD_OPTION_CONNECTION_LIMIT,
          port->setup.connections_max + (port->http_clients != NULL ? DISMISSED_MAX : 0), NULL},
         {MHD_OPTION_CONNECTION_MEMORY_LIMIT, CONNECTION_BYTES_MAX, NULL},
@@ -563,8 +564,9 @@ static bool start_daemon(struct http_port *port, char *error, size_t error_size)
     port->daemon = MHD_start_daemon(flags, listener->port, admit, port, handle, port,
                                     MHD_OPTION_ARRAY, options, MHD_OPTION_END);
     if (port->daemon == NULL) {
-        snprintf(error, error_size, "%s %s:%u: %s", port->setup.key, listener->host, listener->port,
-                 errno != 0 ? strerror(errno) : "cannot be opened");
+        snprintf(error, error_size,
+                 "cannot start the HTTP server of %s: check the limits of processes and open files",
+                 port->setup.key);
     }
     return port->daemon != NULL;
 }

@@ -10,10 +10,14 @@
 #include "base/assert.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
+
+#define LISTEN_BACKLOG 1024
 
 char *io_address_format(const struct io_address *address, char *text)
 {
@@ -145,4 +149,27 @@ size_t io_addresses_of_machine(struct io_address *addresses, size_t max)
     }
     freeifaddrs(interfaces);
     return count;
+}
+
+int io_address_listen(const struct io_listener_options *options)
+{
+    static const int on = 1;
+    static const int off = 0;
+    bool is_ipv6 = options->address.family == 6;
+    int fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0) {
+        return -errno;
+    }
+    struct sockaddr_storage storage;
+    socklen_t length = io_address_to_kernel(&options->address, &storage);
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+        (options->share_port && setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) != 0) ||
+        (is_ipv6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0) ||
+        bind(fd, (struct sockaddr *)&storage, length) != 0 ||
+        (!options->bind_only && listen(fd, LISTEN_BACKLOG) != 0)) {
+        int error = errno;
+        close(fd);
+        return -error;
+    }
+    return fd;
 }

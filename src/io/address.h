@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * address.h -- converts struct io_address from and to the kernel's form.
+ * address.h -- converts struct io_address from and to the kernel's form, and binds a socket to one.
  *
  * Locality: any thread.
  */
@@ -21,5 +21,8 @@ bool io_address_from_kernel(struct io_address *address, const struct sockaddr *k
 
 /* Returns the address of this side of a socket, or 0.0.0.0:0 when the kernel tells none. */
 struct io_address io_address_of_socket(int fd);
+
+/* Returns a listening socket that no loop watches, or a negative errno. */
+int io_address_listen(const struct io_listener_options *options);
 
 #endif

@@ -28,7 +28,6 @@
 #include <unistd.h>
 
 #define ACCEPTS_PER_TURN 64
-#define LISTEN_BACKLOG 1024
 #define REST_NS 100000000u
 #define TOLD_PAUSE_NS 60000000000ull
 
@@ -188,30 +187,6 @@ void io_listener_report_refused(struct io_listener *listener, const struct io_ad
     }
 }
 
-/* The listening socket, or a negative errno. */
-static int listener_bind(const struct io_listener_options *options)
-{
-    static const int on = 1;
-    static const int off = 0;
-    bool is_ipv6 = options->address.family == 6;
-    int fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-        return -errno;
-    }
-    struct sockaddr_storage storage;
-    socklen_t length = io_address_to_kernel(&options->address, &storage);
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
-        (options->share_port && setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) != 0) ||
-        (is_ipv6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0) ||
-        bind(fd, (struct sockaddr *)&storage, length) != 0 ||
-        (!options->bind_only && listen(fd, LISTEN_BACKLOG) != 0)) {
-        int error = errno;
-        close(fd);
-        return -error;
-    }
-    return fd;
-}
-
 static void listener_explain(const struct io_listener_options *options, int error_number,
                              char *error, size_t error_size)
 {
@@ -234,7 +209,7 @@ struct io_listener *io_listener_open(struct io_loop *loop,
 {
     require(options->on_accept != NULL);
     require(options->tls == NULL || options->handshake_ms > 0);
-    int fd = listener_bind(options);
+    int fd = io_address_listen(options);
     if (fd < 0) {
         listener_explain(options, -fd, error, error_size);
         return NULL;
