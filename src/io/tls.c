@@ -175,10 +175,17 @@ static int tls_allows(const SSL *ssl, const SSL_CTX *context, int operation, int
     return ((tls_security_rule *)system_rule)(ssl, context, operation, bits, nid, other, NULL);
 }
 
+/* From 3.2 on, OpenSSL would unpack a stranger's compressed chain, and some versions of it ignore
+ * TLS_CHAIN_BYTES_MAX there.  A program that was built with older headers can meet these too. */
+#ifndef SSL_OP_NO_RX_CERTIFICATE_COMPRESSION
+#define SSL_OP_NO_RX_CERTIFICATE_COMPRESSION SSL_OP_BIT(33)
+#endif
+
 static bool tls_set_rules(SSL_CTX *context)
 {
     SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION |
-                                     SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF |
+                                     SSL_OP_NO_COMPRESSION | SSL_OP_NO_RX_CERTIFICATE_COMPRESSION |
+                                     SSL_OP_IGNORE_UNEXPECTED_EOF |
                                      SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
     SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);

@@ -130,8 +130,8 @@ def test_a_stranger_with_half_a_tls_record_holds_no_more_than_its_charge(make_cl
         client.handshake("SCRAM-SHA-512")
         client.send(struct.pack(">i", 2000) + bytes(1999))
         os.write(client.socket.fileno(), b"\x17\x03\x03\x40\x00" + bytes(16000))
-    assert broker.metric("flotilla_unauthenticated_bytes") == 300 * 48 * KIB
-    assert SANITIZER or resident(broker) - before < 300 * 48 * KIB
+    assert broker.metric("flotilla_unauthenticated_bytes") == 300 * 60 * KIB
+    assert SANITIZER or resident(broker) - before < 300 * 60 * KIB
 
 
 def test_a_crowd_of_strangers_displaces_only_itself(make_cluster, stack):

@@ -16,7 +16,7 @@
 
 #define INPUT_BYTES 2048u            /* size of the receive buffer, unless a frame needs more */
 #define UNAUTHENTICATED_BYTES 16384u /* the connection, its login, input and responses */
-#define TLS_BYTES 32768u             /* OpenSSL's session and one record */
+#define TLS_BYTES 45056u             /* OpenSSL's session with ML-KEM keys, and one record */
 #define FRAME_COPIES 2u              /* a token is copied for its check beside the loop */
 
 static void publish(struct connection_table *table)
