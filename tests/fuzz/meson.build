@@ -5,7 +5,8 @@ fuzz_include = include_directories('..')
 
 wire_make_corpus = executable('make_wire_corpus', 'wire/make_corpus.c',
   include_directories: fuzz_include, dependencies: wire_samples_dependency)
-wire_corpus = custom_target('wire_corpus', output: 'corpus', command: [wire_make_corpus, '@OUTPUT@'])
+wire_corpus = custom_target('wire_corpus', output: 'corpus', build_by_default: true,
+  command: [wire_make_corpus, '@OUTPUT@'])
 
 # Module, name, dependencies, and what differs from the rule:
 #   sources  further sources; the linker takes their definitions and leaves the archives' own

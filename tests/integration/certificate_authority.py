@@ -11,6 +11,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 BOTH_USAGES = (x509.ExtendedKeyUsageOID.SERVER_AUTH, x509.ExtendedKeyUsageOID.CLIENT_AUTH)
+SIGNS = x509.KeyUsage(key_cert_sign=True, crl_sign=True, digital_signature=False, content_commitment=False, key_encipherment=False,
+                      data_encipherment=False, key_agreement=False, encipher_only=False, decipher_only=False)
 
 
 @dataclasses.dataclass
@@ -48,7 +50,7 @@ class CertificateAuthority:
         self.directory.mkdir(parents=True, exist_ok=True)
         self.key = ec.generate_private_key(ec.SECP256R1())
         self.subject = x509.Name.from_rfc4514_string(f"CN={name}")
-        own = (parent or self).sign(self.subject, self.key, (-30, 3650), [x509.BasicConstraints(True, None)])
+        own = (parent or self).sign(self.subject, self.key, (-30, 3650), [x509.BasicConstraints(True, None), SIGNS])
         self.serial = own.serial_number
         self.pem = own.public_bytes(Encoding.PEM)
         self.certificate = replace_file(self.directory / f"{name}.pem", self.pem)
@@ -57,7 +59,9 @@ class CertificateAuthority:
         builder = (x509.CertificateBuilder().subject_name(subject).issuer_name(self.subject)
                    .public_key(key.public_key()).serial_number(x509.random_serial_number())
                    .not_valid_before(in_days(days[0])).not_valid_after(in_days(days[1])))
-        for extension in extensions:
+        identifiers = [x509.SubjectKeyIdentifier.from_public_key(key.public_key()),
+                       x509.AuthorityKeyIdentifier.from_issuer_public_key(self.key.public_key())]  # Python 3.13 demands them
+        for extension in extensions + identifiers:
             builder = builder.add_extension(extension, critical=isinstance(extension, x509.BasicConstraints))
         return builder.sign(self.key, hashes.SHA256())
 

@@ -1057,7 +1057,8 @@ static void *listen_main(void *argument)
 {
     FILE *commands = argument;
     char line[256];
-    while (fgets(line, sizeof line, commands) != NULL) {
+    /* From glibc 2.38 on, exit() would wait for the lock that fgets() holds. */
+    while (fgets_unlocked(line, sizeof line, commands) != NULL) {
         line[strcspn(line, "\n")] = 0;
         obey(line);
     }

@@ -6,6 +6,7 @@ import socket
 import ssl
 import struct
 import subprocess
+import time
 
 import pytest
 
@@ -135,8 +136,7 @@ def test_the_dialling_side_checks_the_certificate_of_its_peer(make_cluster):
              "the refusal is in the log")
 
 
-def make_certificate(directory, signer, uri, name="odd", days="30", usage="serverAuth,clientAuth",
-                     not_before=None):
+def make_certificate(directory, signer, uri, name="odd", days="30", usage="serverAuth,clientAuth"):
     """Signs a certificate with any URI by the brokers' authority."""
     key, certificate = directory / f"{name}.key", directory / f"{name}.pem"
     subprocess.run(["openssl", "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
@@ -173,8 +173,10 @@ def test_bad_certificates(cluster, tmp_path, case):
     elif case == "server-only":
         tls.load_cert_chain(*make_certificate(tmp_path, certs(cluster), uri, usage="serverAuth"))
     elif case == "expired":
-        # a certificate that expired yesterday
-        tls.load_cert_chain(*make_certificate(tmp_path, certs(cluster), uri, days="-1"))
+        # OpenSSL 3.5 signs no earlier end than the present second.
+        tls.load_cert_chain(*make_certificate(tmp_path, certs(cluster), uri, days="0"))
+        signed = time.time()
+        wait_for(lambda: time.time() > signed + 1, "the end of the certificate")
     assert try_request(cluster, START, "127.0.0.1", tls, None) is None
 
 
