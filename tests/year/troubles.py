@@ -65,6 +65,7 @@ def fill_disks(year):
         fleet.operator.type(adapted(Section("EMERGENCIES", "Disk full").blocks[0], {"orders": FLOOD, "10737418240": 100 << 20}))
         year.wait_until_none(lambda: producer.flush(1), "the last records of the flood")
         year.wait_for_progress()
+        producer = None  # its next Metadata request would create the topic again
         fleet.tool("topic", "delete", FLOOD)
 
 
