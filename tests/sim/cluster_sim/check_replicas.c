@@ -17,6 +17,7 @@
 #include "cluster_sim/cluster_sim.h"
 #include "cluster_sim/replica_files.h"
 #include "cluster_sim/rest.h"
+#include "log/state.h"
 
 #include <string.h>
 
@@ -89,11 +90,27 @@ static const struct history_topic *find_history(const struct cluster_sim *sim,
     return NULL;
 }
 
-/* The internal topics are compacted once a segment is closed.  Only the timestamps of a clock that
- * was weeks ahead close one within a world. */
-static bool may_be_compacted(const struct cluster_sim *sim, const struct cluster_topic *topic)
+static bool has_closed_a_segment(const struct cluster_sim *sim, uint64_t raft_group_id)
 {
-    return sim->swarm.has[SWARM_CLOCK_AHEAD] && topic->is_internal;
+    for (uint32_t i = 1; i <= sim->swarm.brokers; i++) {
+        struct broker *broker = sim_host_broker(sim->hosts[i]);
+        struct replica_group *group =
+            broker == NULL ? NULL : rest_find_group(broker, raft_group_id);
+        if (group != NULL && log_active(replica_group_log(group))->base_offset > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The internal topics are compacted once a segment is closed.  Within a world, that takes a clock
+ * that was weeks ahead, or a failed read of the segment's first timestamp. */
+static bool may_be_compacted(const struct cluster_sim *sim, const struct cluster_topic *topic,
+                             uint64_t raft_group_id)
+{
+    return topic->is_internal &&
+           (sim->swarm.has[SWARM_CLOCK_AHEAD] ||
+            (sim->swarm.has[SWARM_DISK_ERROR] && has_closed_a_segment(sim, raft_group_id)));
 }
 
 static void check_topic(struct cluster_sim *sim, const struct cluster_topic *topic)
@@ -104,7 +121,7 @@ static void check_topic(struct cluster_sim *sim, const struct cluster_topic *top
         if (known != NULL && known->key_count > 0) {
             check_compacted_equal(sim, raft_group_id, known->keeps_tombstones);
         } else if (sim->pipeline == NULL || !pipeline_compacts(sim->pipeline, &topic->id)) {
-            if (may_be_compacted(sim, topic)) {
+            if (may_be_compacted(sim, topic, raft_group_id)) {
                 check_compacted_equal(sim, raft_group_id, false);
             } else {
                 check_group(sim, raft_group_id);
