@@ -3,6 +3,7 @@ not depend on where the replicas have moved."""
 import collections
 import time
 
+from hosts import DATA
 from manual import Section
 from year import report
 
@@ -52,6 +53,8 @@ def settle(year, first=None):
     """Ends a round, and returns its levels. first: those of the first round."""
     with year.event("three months later"), year.visitors.paused():
         age(year)
+        for broker in year.fleet.brokers.values():
+            (year.fleet.logs / f"files-day{year.days}-broker{broker.number}.txt").write_text(broker.type(f"find {DATA} -ls || true"))
         levels = rest(year, first)
         report(f"  {year.visitors.results} visitors, {len(year.shop.shop.orders)} orders, {dict(sorted(levels.items()))}")
     return levels
