@@ -1,4 +1,5 @@
 """Nothing is deleted on a guess: copies of a cluster, a cluster that returns to an older state, and archives that lose objects."""
+import concurrent.futures
 import json
 import shutil
 import threading
@@ -269,3 +270,18 @@ def test_health_and_verify_name_a_lost_object(make_tiered):
     tiered.delete_before(lost.end)
     wait_for_problems(tiered)
     assert verify() == (0, 1, 0, tiered.end - lost.end)
+
+
+def test_verify_names_a_topic_that_is_deleted_before_it_was_read(make_tiered):
+    tiered = make_tiered().create()
+    tiered.produce(40)
+    tiered.wait_for_empty_disks()
+    assert not tiered.cluster.stop_all()
+    tiered.objects()[0].path.unlink()  # keeps the tool at the first record
+    tiered.cluster.start()
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        verification = pool.submit(tiered.cluster.tool, "archive", "verify", "-o", "json")
+        wait_for(lambda: tiered.cluster.brokers[1].metric("flotilla_remote_read_errors_total"), "the tool's first fetch")
+        tiered.cluster.tool("topic", "delete", TOPIC)
+    assert f"warning: skipped the topic {TOPIC}" in verification.result().stderr
+    assert json.loads(verification.result().stdout)["partitions"] == 0
