@@ -31,10 +31,17 @@
 #define TOMBSTONE_RECORD_BYTES 16
 #define TOMBSTONE_FILE_BYTES_MAX (256u << 20)
 #define TOMBSTONE_PATH_SIZE 4096
+#define BITMAP_GROUPS 1024
 
 struct tombstone {
     uint64_t raft_group_id;
     uint32_t floor; /* minimum placement that may live */
+};
+
+/* Group ids are consecutive, so a group that is deleted as a whole costs about a bit. */
+struct bitmap {
+    uint64_t first_id;
+    uint8_t bits[BITMAP_GROUPS / 8];
 };
 
 static void put_big_endian(uint8_t *bytes, uint64_t value, uint32_t length)
@@ -60,6 +67,30 @@ static void encode_record(uint8_t *bytes, uint64_t raft_group_id, uint32_t floor
     put_big_endian(bytes + 12, crc32c(0, bytes, 12), 4);
 }
 
+static struct buf *grown(struct buf *content)
+{
+    struct buf *larger =
+        buf_new(content == NULL ? 64 * TOMBSTONE_RECORD_BYTES : 2 * content->capacity_bytes);
+    if (content != NULL) {
+        memcpy(larger->data, content->data, content->length_bytes);
+        larger->length_bytes = content->length_bytes;
+        buf_release(content);
+    }
+    return larger;
+}
+
+/* *content may be NULL. */
+static void append_record(struct buf **content, uint64_t raft_group_id, uint32_t floor)
+{
+    struct buf *buf = *content;
+    if (buf == NULL || buf->length_bytes + TOMBSTONE_RECORD_BYTES > buf->capacity_bytes) {
+        buf = *content = grown(buf);
+    }
+    encode_record(buf->data + buf->length_bytes, raft_group_id, floor);
+    buf->length_bytes += TOMBSTONE_RECORD_BYTES;
+    ensure(buf->length_bytes <= buf->capacity_bytes);
+}
+
 /* Returns false when the checksum does not match.  No group has id 0, so a record of zeros is
  * invalid. */
 static bool decode_record(const uint8_t *bytes, size_t record_bytes, uint64_t *raft_group_id,
@@ -74,16 +105,36 @@ static bool decode_record(const uint8_t *bytes, size_t record_bytes, uint64_t *r
            *floor != 0;
 }
 
+static bool bitmap_has(const struct bitmap *bitmap, uint64_t bit)
+{
+    return bitmap != NULL && (bitmap->bits[bit / 8] >> bit % 8 & 1) != 0;
+}
+
+static void remember_deleted(struct replica_tombstones *tombstones, uint64_t raft_group_id)
+{
+    uint64_t bit = raft_group_id % BITMAP_GROUPS;
+    struct bitmap *bitmap = map_get(&tombstones->deleted, raft_group_id / BITMAP_GROUPS);
+    if (bitmap == NULL) {
+        bitmap = memory_allocate_zeroed(sizeof *bitmap);
+        bitmap->first_id = raft_group_id - bit;
+        map_put(&tombstones->deleted, raft_group_id / BITMAP_GROUPS, bitmap);
+    }
+    bitmap->bits[bit / 8] |= (uint8_t)(1U << bit % 8);
+}
+
 static void remember(struct replica_tombstones *tombstones, uint64_t raft_group_id, uint32_t floor)
 {
     require(raft_group_id != 0 && floor > 0);
-    struct tombstone *stone = map_get(&tombstones->stones, raft_group_id);
-    if (stone == NULL) {
-        stone = memory_allocate(sizeof *stone);
+    if (floor <= replica_tombstones_floor(tombstones, raft_group_id)) {
+        return;
+    }
+    memory_free(map_take(&tombstones->stones, raft_group_id));
+    if (floor == REPLICA_PLACEMENT_NONE) {
+        remember_deleted(tombstones, raft_group_id);
+    } else {
+        struct tombstone *stone = memory_allocate(sizeof *stone);
         *stone = (struct tombstone){raft_group_id, floor};
         map_put(&tombstones->stones, raft_group_id, stone);
-    } else if (stone->floor < floor) {
-        stone->floor = floor;
     }
 }
 
@@ -172,18 +223,24 @@ static int write_anew(struct replica_tombstones *tombstones,
                       const struct replica_tombstones_options *options, const char *path,
                       size_t *whole)
 {
-    struct buf *content =
-        buf_new(TOMBSTONE_HEAD_BYTES + tombstones->stones.count * TOMBSTONE_RECORD_BYTES);
+    struct buf *content = grown(NULL);
     size_t position = 0;
     const struct tombstone *stone = NULL;
     encode_head(content->data, TOMBSTONE_MAGIC, options);
     content->length_bytes = TOMBSTONE_HEAD_BYTES;
     while ((stone = map_next(&tombstones->stones, &position)) != NULL) {
-        encode_record(content->data + content->length_bytes, stone->raft_group_id, stone->floor);
-        content->length_bytes += TOMBSTONE_RECORD_BYTES;
+        append_record(&content, stone->raft_group_id, stone->floor);
+    }
+    position = 0;
+    const struct bitmap *bitmap = NULL;
+    while ((bitmap = map_next(&tombstones->deleted, &position)) != NULL) {
+        for (uint64_t bit = 0; bit < BITMAP_GROUPS; bit++) {
+            if (bitmap_has(bitmap, bit)) {
+                append_record(&content, bitmap->first_id + bit, REPLICA_PLACEMENT_NONE);
+            }
+        }
     }
     *whole = content->length_bytes;
-    ensure(content->length_bytes <= content->capacity_bytes);
     int result = io_path_replace(path, content->data, content->length_bytes);
     buf_release(content);
     return result;
@@ -301,6 +358,7 @@ bool replica_tombstones_open(struct replica_tombstones *tombstones,
     *tombstones = (struct replica_tombstones){
         .loop = options->loop, .saved = options->saved, .owner = options->owner};
     map_init(&tombstones->stones);
+    map_init(&tombstones->deleted);
     list_node_init(&tombstones->flush.node);
     tombstones->flush.done = flush_done;
     struct read_all all = {tombstones, options, {0}, true, error, error_size};
@@ -336,31 +394,19 @@ void replica_tombstones_close(struct replica_tombstones *tombstones)
     tombstones->file = NULL;
     buf_release(tombstones->waiting);
     tombstones->waiting = NULL;
-    size_t position = 0;
-    struct tombstone *stone = NULL;
-    while ((stone = map_next(&tombstones->stones, &position)) != NULL) {
-        memory_free(stone);
-    }
-    map_free(&tombstones->stones);
+    map_free_with_values(&tombstones->stones);
+    map_free_with_values(&tombstones->deleted);
 }
 
 uint32_t replica_tombstones_floor(const struct replica_tombstones *tombstones,
                                   uint64_t raft_group_id)
 {
+    const struct bitmap *bitmap = map_get(&tombstones->deleted, raft_group_id / BITMAP_GROUPS);
+    if (bitmap_has(bitmap, raft_group_id % BITMAP_GROUPS)) {
+        return REPLICA_PLACEMENT_NONE;
+    }
     const struct tombstone *stone = map_get(&tombstones->stones, raft_group_id);
     return stone != NULL ? stone->floor : 0;
-}
-
-static struct buf *grown(struct buf *content)
-{
-    struct buf *larger =
-        buf_new(content == NULL ? 64 * TOMBSTONE_RECORD_BYTES : 2 * content->capacity_bytes);
-    if (content != NULL) {
-        memcpy(larger->data, content->data, content->length_bytes);
-        larger->length_bytes = content->length_bytes;
-        buf_release(content);
-    }
-    return larger;
 }
 
 void replica_tombstones_add(struct replica_tombstones *tombstones, uint64_t raft_group_id,
@@ -369,14 +415,7 @@ void replica_tombstones_add(struct replica_tombstones *tombstones, uint64_t raft
     require(raft_group_id != 0);
     require(replica_tombstones_floor(tombstones, raft_group_id) < floor);
     remember(tombstones, raft_group_id, floor);
-    struct buf *waiting = tombstones->waiting;
-    if (waiting == NULL ||
-        waiting->length_bytes + TOMBSTONE_RECORD_BYTES > waiting->capacity_bytes) {
-        waiting = tombstones->waiting = grown(waiting);
-    }
-    encode_record(waiting->data + waiting->length_bytes, raft_group_id, floor);
-    waiting->length_bytes += TOMBSTONE_RECORD_BYTES;
-    ensure(waiting->length_bytes <= waiting->capacity_bytes);
+    append_record(&tombstones->waiting, raft_group_id, floor);
 }
 
 /* Saves the next bytes, up to the end of a sector.  A power cut could keep only the last of

@@ -34,7 +34,10 @@ struct replica_tombstones {
     struct io_loop *loop;
     struct io_file *file;
     uint64_t position; /* end of the written data, including the running flush */
-    struct map stones; /* group id -> struct tombstone; durable, or in a flush soon */
+
+    /* These are durable, or in a flush soon. */
+    struct map stones;  /* group id -> struct tombstone, for groups with placements that may live */
+    struct map deleted; /* range of group ids -> struct bitmap, for the others */
 
     /* New records wait in `waiting` while a flush writes `writing`. */
     struct buf *waiting;

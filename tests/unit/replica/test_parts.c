@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/crc32c.h"
+#include "base/memory_use.h"
 #include "io/file.h"
 #include "replica/due.h"
 #include "replica/membership_codec.h"
@@ -208,6 +209,34 @@ static void the_highest_floor_counts(void **state)
     replica_tombstones_close(&tombstones);
 }
 
+static uint64_t heap_bytes(void)
+{
+    (void)memory_use_take_peak();
+    return memory_use_take_peak();
+}
+
+static void deleted_groups_take_hardly_any_memory(void **state)
+{
+    (void)state;
+    const uint64_t last = 20000;
+    struct replica_tombstones tombstones;
+    assert_true(open_shard(&tombstones, 0, 1));
+    uint64_t before = heap_bytes();
+    for (uint64_t id = 3; id < last; id += 3) {
+        replica_tombstones_add(&tombstones, id, 2);
+        replica_tombstones_add(&tombstones, id, REPLICA_PLACEMENT_NONE);
+    }
+    add(&tombstones, UINT64_MAX - 1, UINT64_MAX - 1);
+    assert_true(heap_bytes() <= before + 2ULL * MEMORY_USE_STEP_BYTES);
+    for (uint64_t id = 1; id < last; id++) {
+        assert_int_equal(replica_tombstones_floor(&tombstones, id),
+                         id % 3 == 0 ? REPLICA_PLACEMENT_NONE : 0);
+    }
+    assert_int_equal(replica_tombstones_floor(&tombstones, UINT64_MAX - 1), REPLICA_PLACEMENT_NONE);
+    assert_int_equal(replica_tombstones_floor(&tombstones, UINT64_MAX), 0);
+    replica_tombstones_close(&tombstones);
+}
+
 static void old_tombstones_of_groups_that_are_gone_are_forgotten(void **state)
 {
     (void)state;
@@ -308,9 +337,13 @@ static void damaged_tombstones_are_written_anew(void **state)
         add(&tombstones, 9, 9);
         replica_tombstones_close(&tombstones);
         assert_true(open_shard(&tombstones, 0, 1));
-        assert_int_equal(tombstones.stones.count, at < 28 ? 1 : 3);
+        assert_int_equal(tombstones.position, 28 + 16 * (at < 28 ? 1 : 3));
         assert_int_not_equal(replica_tombstones_floor(&tombstones, 9), 0);
-        assert_true(at < 28 || replica_tombstones_floor(&tombstones, 1 + (at - 28) / 16) == 0);
+        for (uint64_t id = 1; id <= 3; id++) {
+            bool is_lost = at < 28 || id == 1 + (at - 28) / 16;
+            assert_int_equal(replica_tombstones_floor(&tombstones, id),
+                             is_lost ? 0 : REPLICA_PLACEMENT_NONE);
+        }
         replica_tombstones_close(&tombstones);
     }
     buf_release(content);
@@ -347,6 +380,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(torn_tombstones_are_cut, begin, finish),
         cmocka_unit_test_setup_teardown(damaged_tombstones_are_written_anew, begin, finish),
         cmocka_unit_test_setup_teardown(the_highest_floor_counts, begin, finish),
+        cmocka_unit_test_setup_teardown(deleted_groups_take_hardly_any_memory, begin, finish),
         cmocka_unit_test_setup_teardown(old_tombstones_of_groups_that_are_gone_are_forgotten, begin,
                                         finish),
         cmocka_unit_test_setup_teardown(the_first_format_is_read_and_written_anew, begin, finish),
