@@ -137,7 +137,7 @@ void replica_peer_detach(struct replica_manager *manager, uint32_t broker_id, bo
 {
     struct replica_peer *peer = replica_peer_find(manager, broker_id);
     if (peer != NULL) {
-        replica_frame_discard(&peer->frame);
+        replica_frame_free(&peer->frame); /* the broker may never return */
         peer->stream = NULL;
         replica_sends_give_up(manager, peer);
     }
