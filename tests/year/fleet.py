@@ -12,7 +12,7 @@ from manual import Section, adapted
 from registry_api import Registry
 from servers import Minio
 
-MACHINES_MAX = 24
+MACHINES_MAX = 42
 SPEED = 10  # the waits of alerts and of the archive are so many times shorter than by default
 CREDENTIALS = "/etc/flotilla/archive/credentials"
 REGISTRY_LISTENER = """\
@@ -32,6 +32,7 @@ group_initial_rebalance_delay_ms: {3000 // SPEED}
 KEYS_AFTER_UPGRADE = adapted(Section("BACKUP", "A schedule").blocks[0], {"3600000": 120_000, "48": 2}) + f"""\
 backup_retry_ms: {600_000 // SPEED}
 archive_orphan_retention_ms: 120000
+producer_id_expiration_ms: 600000
 """
 CONFIGURE = Section("OPERATING", "Configure")
 

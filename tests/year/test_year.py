@@ -15,6 +15,8 @@ from lasting_shop import LastingShop
 from visitors import Visitors
 from year import Year
 
+ROUNDS = 3
+
 
 def begin(stack, debian):
     logs = CACHE / "logs"
@@ -40,11 +42,12 @@ def test_a_year_of_operations_loses_nothing_fires_the_right_alerts_and_leaks_not
         with year.event("three months later"), year.visitors.paused():
             resources.age(year)
         first_levels = None
-        for lose_a_rack in troubles.lose_a_rack_for_a_while, troubles.lose_a_rack_for_good, troubles.lose_a_rack_for_a_while:
+        for _ in range(ROUNDS):
             routine.renew_certificates(year)
             routine.grow(year)
             troubles.replace_a_disk(year)
-            lose_a_rack(year)
+            troubles.lose_a_rack_for_good(year)
+            troubles.lose_a_rack_for_a_while(year)
             troubles.fill_disks(year)
             troubles.lose_the_archive(year)
             routine.shrink(year)
