@@ -12,6 +12,8 @@ USER = "visitor"
 GUEST_BOOK, CATALOGUE = "visitors.book", "visitors.catalogue"
 CONFIGS = [{}, {"cleanup.policy": "compact", "segment.bytes": 4000},
            {"remote.storage.enable": "true", "segment.bytes": 4000, "local.retention.bytes": 100_000}]
+# A JoinGroup waits for a vanished coordinator until max.poll.interval.ms has passed.
+CONSUMER = {"enable.auto.commit": False, "auto.offset.reset": "earliest", "max.poll.interval.ms": 60_000}
 PARTITIONS, BATCHES, RECORD_BYTES = 4, 3, 3000
 REMAINS = {"groups": ("group", "list"), "transactional ids": ("transaction", "list"),
            "records": ("consume", GUEST_BOOK, "--exit", "--format", "%k")}
@@ -68,7 +70,7 @@ class Visitors(Application):
             return len(found) >= PARTITIONS * BATCHES
 
         found = {}
-        consumer = Consumer(self.librdkafka(USER) | {"group.id": name, "enable.auto.commit": False, "auto.offset.reset": "earliest"})
+        consumer = Consumer(self.librdkafka(USER) | CONSUMER | {"group.id": name})
         repeat(lambda: consumer.commit(offsets=[TopicPartition(CATALOGUE, 0, 0)], asynchronous=False))
         consumer.subscribe([name])
         wait_for(lambda: has_all() or consumer.assignment(), f"the assignment of {name}")
