@@ -32,6 +32,7 @@ static void add_sample(struct broker_shard *shard, uint64_t duration_ns)
 /* Flushes of records say more: a small sync may be quick on a disk that lacks bandwidth. */
 void disk_probe_note_sync(struct broker_shard *shard, uint64_t duration_ns)
 {
+    counter_set(&shard->stats.periodic_sync_ms, duration_ns / 1000000);
     if (shard->disk_probe->idle_looks >= 2) {
         add_sample(shard, duration_ns);
     }
@@ -63,6 +64,13 @@ uint32_t disk_probe_flush_ms(const struct broker *broker)
         longest_ms = ms > longest_ms ? ms : longest_ms;
     }
     return (uint32_t)longest_ms;
+}
+
+uint32_t disk_probe_announced_ms(const struct broker *broker)
+{
+    uint32_t lasting_ms = disk_probe_flush_ms(broker);
+    uint32_t latest_ms = (uint32_t)counter_read(&broker->shard_states[0].stats.periodic_sync_ms);
+    return latest_ms > lasting_ms ? latest_ms : lasting_ms;
 }
 
 static void set_hung(struct broker_shard *shard, bool is_hung, uint64_t waits_ns)

@@ -79,7 +79,8 @@ struct broker_stats {
     struct counter inter_broker_unauthorized;
     struct counter inter_broker_handled;
     struct counter shards_short_of_space;
-    struct counter lasting_flush_ms;     /* see disk_probe.h */
+    struct counter lasting_flush_ms; /* see disk_probe.h, as the next */
+    struct counter periodic_sync_ms;
     struct counter link_bytes_per_ms;    /* sent to all brokers */
     struct counter slowest_link;         /* its lasting round trip in ms << 32 | the broker id */
     struct counter append_senders;       /* leaders that send to this shard */

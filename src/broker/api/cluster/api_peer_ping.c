@@ -53,7 +53,7 @@ void api_peer_ping(struct request *request, struct peer_ping_request *body)
     response.latest_ms = time.latest_ms;
     uint32_t reached[CLUSTER_BROKERS_MAX];
     response.fitness = (int8_t)broker_own_fitness(request->shard);
-    response.flush_ms = disk_probe_flush_ms(request->shard->broker);
+    response.flush_ms = disk_probe_announced_ms(request->shard->broker);
     response.window_bytes = window_bytes(request->shard->broker);
     response.reached = reached;
     response.reached_count =
