@@ -12,6 +12,7 @@ import pytest
 from cluster import wait_for
 from disk import Disk
 from load import Load, check, read_all
+from operating import create_on
 
 pytestmark = pytest.mark.real_disk
 
@@ -104,6 +105,21 @@ def test_a_log_waits_while_no_more_files_may_be_opened(make_faulty_cluster):
         load.wait_for_progress(5000)
     check(cluster, load)
     assert broker.is_running()
+
+
+def test_a_busy_broker_stays_fit_when_the_disks_of_idle_ones_slow_too(make_faulty_cluster):
+    cluster = make_faulty_cluster(tls=False)
+    busy = cluster.brokers[1]
+    create_on(cluster, "load", [1])
+    with Load(cluster, "load") as load:
+        load.wait_for_progress()
+        logged_before = len(busy.log())
+        for disk in cluster.disks.values():
+            disk.obey("delay sync 1100")
+        wait_for(lambda: [each["code"] for each in busy.status("/v1/health")["problems"]].count("disk_slow") == 3, "all measure the delay")
+        assert "much slower disk" not in busy.log()[logged_before:]
+        for disk in cluster.disks.values():
+            disk.obey("delay sync 0")
 
 
 def test_a_slow_disk_costs_neither_messages_nor_leadership(make_faulty_cluster):
