@@ -10,7 +10,7 @@
  *     fail CALL ERRNO COUNT PART   the next COUNT calls (-1: all) on paths that contain PART fail;
  *                                  CALL is open, write, truncate or sync; a failing write of more
  *                                  than one byte is cut short first, as on a disk that gets full
- *     delay sync MS                every sync takes this much longer
+ *     delay sync MS [PART]         syncs (of paths that contain PART) take this much longer
  *     room BYTES                   the file system reports this much free space; -1: the truth
  *     cut SEED                     cuts the power: undoes unsynced changes, then sends SIGKILL
  *
@@ -124,6 +124,7 @@ static struct {
     struct rule rules[RULES_MAX];
     size_t rule_count;
     long sync_delay_ms;
+    char delayed_part[128];
     long long room_bytes; /* -1: the truth */
     struct changed_file *files;
     struct name_change *names; /* the newest change of a name */
@@ -870,7 +871,7 @@ static int sync_descriptor(long call, int descriptor)
     }
     hold();
     uint64_t number = disk.number;
-    long delay_ms = disk.sync_delay_ms;
+    long delay_ms = strstr(path, disk.delayed_part) != NULL ? disk.sync_delay_ms : 0;
     if (fails(CALL_SYNC, path)) {
         drop_pages(descriptor);
         let_go();
@@ -928,7 +929,7 @@ int syncfs(int descriptor)
     }
     hold();
     uint64_t number = disk.number;
-    long delay_ms = disk.sync_delay_ms;
+    long delay_ms = strstr(path, disk.delayed_part) != NULL ? disk.sync_delay_ms : 0;
     let_go();
     sleep_ms(delay_ms);
     hold();
@@ -1031,7 +1032,7 @@ static void obey(const char *line)
 {
     char call[16];
     char error[16];
-    char part[128];
+    char part[128] = "";
     long number = 0;
     unsigned long long seed = 0;
     long long room = 0;
@@ -1041,7 +1042,8 @@ static void obey(const char *line)
     hold(); /* until the log has the command, whose fault may end the process */
     if (sscanf(line, "fail %15s %15s %ld %127s", call, error, &number, part) == 4) {
         add_rule(call, error, number, part);
-    } else if (sscanf(line, "delay sync %ld", &number) == 1) {
+    } else if (sscanf(line, "delay sync %ld %127s", &number, part) >= 1) {
+        memcpy(disk.delayed_part, part, sizeof part);
         disk.sync_delay_ms = number;
     } else if (sscanf(line, "room %lld", &room) == 1) {
         disk.room_bytes = room;

@@ -12,7 +12,7 @@ import pytest
 from cluster import wait_for
 from disk import Disk
 from load import Load, check, read_all
-from operating import create_on
+from operating import create_on, fitness
 
 pytestmark = pytest.mark.real_disk
 
@@ -120,6 +120,17 @@ def test_a_busy_broker_stays_fit_when_the_disks_of_idle_ones_slow_too(make_fault
         assert "much slower disk" not in busy.log()[logged_before:]
         for disk in cluster.disks.values():
             disk.obey("delay sync 0")
+
+
+def test_a_busy_peer_s_slow_checkpoint_hides_no_slow_disk(make_faulty_cluster):
+    cluster = make_faulty_cluster(tls=False, shards=1)
+    create_on(cluster, "load", [1, 2, 3])
+    with Load(cluster, "load") as load:
+        load.wait_for_progress()
+        cluster.disks[2].obey("delay sync 900 commit-checkpoint")
+        cluster.disks[3].obey("delay sync 900")
+        wait_for(lambda: fitness(cluster.brokers[1], 3) == "slow_disk", "the verdict")
+        cluster.disks[3].obey("delay sync 0")
 
 
 def test_a_slow_disk_costs_neither_messages_nor_leadership(make_faulty_cluster):

@@ -14,11 +14,13 @@
 #define LOOK_NS 1000000000ull
 
 #define IDLE_LOOKS_MAX 10
+#define BUSY_LOOKS 7 /* with a sample each, after which a lasting delay shows */
 
 struct disk_probe {
     uint64_t flushes; /* of the shard until the last look, as the next */
     uint64_t flushes_us;
     uint32_t idle_looks;
+    uint32_t busy_looks; /* in a row, up to BUSY_LOOKS */
     struct lasting_delay delay;
 };
 
@@ -32,7 +34,8 @@ static void add_sample(struct broker_shard *shard, uint64_t duration_ns)
 /* Flushes of records say more: a small sync may be quick on a disk that lacks bandwidth. */
 void disk_probe_note_sync(struct broker_shard *shard, uint64_t duration_ns)
 {
-    counter_set(&shard->stats.periodic_sync_ms, duration_ns / 1000000);
+    bool is_busy = shard->disk_probe->busy_looks == BUSY_LOOKS;
+    counter_set(&shard->stats.periodic_sync_ms, is_busy ? 0 : duration_ns / 1000000);
     if (shard->disk_probe->idle_looks >= 2) {
         add_sample(shard, duration_ns);
     }
@@ -53,7 +56,10 @@ static void measure(struct broker_shard *shard, uint64_t waits_ns)
     } else if (++probe->idle_looks == IDLE_LOOKS_MAX) {
         probe->delay = (struct lasting_delay){0};
         counter_set(&shard->stats.lasting_flush_ms, 0);
+        counter_set(&shard->stats.periodic_sync_ms, 0);
     }
+    probe->busy_looks =
+        probe->idle_looks > 0 ? 0 : probe->busy_looks + (probe->busy_looks < BUSY_LOOKS);
 }
 
 uint32_t disk_probe_flush_ms(const struct broker *broker)

@@ -25,8 +25,8 @@ struct broker;
 /* Returns the time that flushes have taken throughout the last seconds, on the slowest shard.  Any
  * shard. */
 uint32_t disk_probe_flush_ms(const struct broker *broker);
-/* Returns the time with which peers compare their own flushes.  The latest periodic sync counts at
- * once: an idle broker has few samples, and would seem quick long after all disks have slowed. */
+/* Returns the time with which peers compare their own flushes.  An idle broker's latest periodic
+ * sync counts at once: with its few samples, it would seem quick long after all disks slowed. */
 uint32_t disk_probe_announced_ms(const struct broker *broker);
 /* Takes the duration of shard 0's periodic sync, which stands in for its flushes while it idles. */
 void disk_probe_note_sync(struct broker_shard *shard, uint64_t duration_ns);
