@@ -23,6 +23,7 @@ from confluent_kafka import KafkaException
 from confluent_kafka.admin import AdminClient, NewTopic
 from usage import Meter
 
+SERVICE = pathlib.Path(__file__).resolve().parents[2] / "packaging/flotilla.service.in"
 PATIENCE_SECONDS = 180
 PARTITIONS_POLLED_A_SECOND = 50_000  # faster polls would take a core from the brokers
 KAFKA_CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg"
@@ -230,6 +231,8 @@ class Flotilla(KafkaSpeaker):
                  programs: pathlib.Path | None = None, shards: int = 0) -> None:
         super().__init__(name, places, size)
         self.programs = programs or places.build
+        is_baseline = self.programs != places.build
+        self.environment = [] if is_baseline else re.findall(r"^Environment=(.*)", SERVICE.read_text(), re.MULTILINE)
         self.admins = {number: self.new_address() for number in self.addresses}
         if tls:
             subprocess.run([self.programs / "flotilla", "cert", "--cluster", "race", "--directory", self.directory,
@@ -249,7 +252,7 @@ class Flotilla(KafkaSpeaker):
             path.write_text(f"{path.read_text()}{name.replace('.', '_')}: {value}\n")
 
     def command(self, number: int) -> list[str]:
-        return [str(self.programs / "flotillad"), "--config", f"{number}.yaml"]
+        return ["env", *self.environment, str(self.programs / "flotillad"), "--config", f"{number}.yaml"]
 
     def stage_totals(self) -> dict[tuple[str, str], float]:
         totals: dict[tuple[str, str], float] = {}
