@@ -164,6 +164,8 @@ static void end_window(struct log_disk_costs *costs, uint64_t length_ns)
     atomic_store(&costs->bytes_per_ms, estimate.bytes_per_ms);
     atomic_fetch_add(&costs->shortest_ns, atomic_load(&costs->shortest_ns) / SHORTEST_STEP_DIVISOR);
     atomic_store(&costs->congestion, next_congestion(atomic_load(&costs->congestion), &window));
+    atomic_store(&costs->busy_streams,
+                 (uint32_t)((window.sums[LOG_DISK_BUSY_STREAM_NS] + length_ns / 2) / length_ns));
     atomic_store(&costs->sync_ns, estimate.sync_ns);
     atomic_store(&costs->threshold_bytes, (uint32_t)next_threshold(&estimate, &window, limit));
     atomic_store(&costs->period_ns, (uint32_t)next_period(&estimate, &window, limit));
@@ -210,4 +212,9 @@ void log_disk_costs_end_flush(struct log_disk_costs *costs, struct log_disk_work
 void log_disk_costs_note_write_back(struct log_disk_costs *costs, uint64_t bytes)
 {
     add(costs, LOG_DISK_WRITTEN_BACK_BYTES, bytes);
+}
+
+void log_disk_costs_note_busy_stream(struct log_disk_costs *costs, uint64_t duration_ns)
+{
+    add(costs, LOG_DISK_BUSY_STREAM_NS, duration_ns);
 }

@@ -32,6 +32,7 @@ enum log_disk_sum {
     LOG_DISK_SLOW_FLUSH_NS,
     LOG_DISK_WAL_FLUSHES,
     LOG_DISK_WAL_BYTES,
+    LOG_DISK_BUSY_STREAM_NS,
     LOG_DISK_WRITTEN_BACK_BYTES,
     LOG_DISK_OWN_FLUSHES, /* of single logs, which sync their own files */
     LOG_DISK_OWN_BYTES,
@@ -50,6 +51,7 @@ struct log_disk_costs {
     _Atomic uint64_t sums[LOG_DISK_SUMS];
     _Atomic uint64_t shortest_ns; /* of the flushes of the last minutes */
     _Atomic uint32_t congestion;  /* rises with congested windows, and falls with others */
+    _Atomic uint32_t busy_streams;
     _Atomic uint64_t bytes_per_ms;
     _Atomic uint64_t sync_ns;
     _Atomic uint32_t threshold_bytes;
@@ -61,6 +63,8 @@ void log_disk_costs_end_flush(struct log_disk_costs *costs, struct log_disk_work
                               uint64_t now_ns);
 /* Counts the second copy of a WAL generation. */
 void log_disk_costs_note_write_back(struct log_disk_costs *costs, uint64_t bytes);
+/* Counts a time in which the write-ahead stream of one shard was busy. */
+void log_disk_costs_note_busy_stream(struct log_disk_costs *costs, uint64_t duration_ns);
 
 /* Returns the size above which an append is cheaper with a sync of its own than with a second copy.
  */
@@ -77,6 +81,12 @@ static inline uint32_t log_wal_threshold(const struct log_disk_costs *costs)
 static inline bool log_disk_is_congested(const struct log_disk_costs *costs)
 {
     return atomic_load_explicit(&costs->congestion, memory_order_relaxed) >= LOG_CONGESTION_LASTING;
+}
+
+/* Returns how many write-ahead streams were busy in the last window, on average. */
+static inline uint32_t log_disk_busy_streams(const struct log_disk_costs *costs)
+{
+    return atomic_load_explicit(&costs->busy_streams, memory_order_relaxed);
 }
 
 /* Returns the period at which large flushes start; 0: they start at once. */

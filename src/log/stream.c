@@ -320,8 +320,8 @@ static void start_wal_flush(struct log_stream *stream)
         }
     }
     if (job != NULL) {
-        wal_linger_note_record(&stream->linger, job->flush.bytes,
-                               log_disk_is_congested(stream->costs), io_now_ns(stream->loop));
+        wal_linger_note_record(&stream->linger, stream->costs, job->flush.bytes,
+                               io_now_ns(stream->loop));
         log_flush_job_start(job);
     }
     if (is_full) {

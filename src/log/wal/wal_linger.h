@@ -1,35 +1,36 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * wal_linger.h -- lets a busy write-ahead stream wait for a fuller record.
+ * wal_linger.h -- lets the busy write-ahead streams of a broker wait for fuller records.
  *
  * A record ends with zeros up to a whole block, and costs a sync.  The wait saves both, but delays
- * every client of the shard.  So it needs a congested disk and a heavy load.  Clients that send
- * nothing more before their responses end the waiting for a while.
+ * every client of the shard.  So it needs a congested disk and a heavy load, of which each busy
+ * shard must have its share.  Clients that send nothing more before their responses end the
+ * waiting for a while.
  *
  * Locality: plain data; the shard.
  */
 #ifndef LOG_WAL_WAL_LINGER_H
 #define LOG_WAL_WAL_LINGER_H
 
+#include "log/disk_costs.h"
+
 #include <stdbool.h>
 #include <stdint.h>
-
-#define WAL_LINGER_BYTES (48u << 10) /* a record of this size does not wait */
-#define WAL_LINGER_NS 6000000ull     /* from the start of the record before */
 
 /* Zeroed: no record waits. */
 struct wal_linger {
     uint64_t record_ns; /* start of the newest record */
+    uint64_t due_ns;    /* of the next one; 0: it does not wait */
     uint64_t window_ns; /* start of the time in which window_bytes were written */
     uint64_t window_bytes;
+    uint64_t bytes_per_ms; /* in the window before */
     uint64_t suspended_until_ns;
     uint32_t short_count; /* records in a row that have waited in vain */
-    bool is_on;
 };
 
 /* Returns the time before which a record of so many bytes does not start, or 0. */
 uint64_t wal_linger_due_ns(const struct wal_linger *linger, uint64_t bytes);
-void wal_linger_note_record(struct wal_linger *linger, uint64_t bytes, bool is_disk_congested,
+void wal_linger_note_record(struct wal_linger *linger, struct log_disk_costs *costs, uint64_t bytes,
                             uint64_t now_ns);
 
 #endif
