@@ -15,6 +15,8 @@
 #define SLOW_FLUSH_FACTOR 4 /* times the shortest flush */
 #define CONGESTION_STEP 4
 #define CONGESTION_MAX (LOG_CONGESTION_LASTING + 120)
+#define LINGER_NS_MIN (6 * NS_PER_MS)
+#define LINGER_NS_MAX (32 * NS_PER_MS)
 #define BYTES_PER_MS_MIN 50000 /* a lower rate shows a light load, and not the bandwidth */
 #define BYTES_PER_MS_FIRST (1u << 20)
 /* Steps of one window.  A trial of the bandwidth writes all bytes twice, so it is rare. */
@@ -126,6 +128,18 @@ static uint64_t next_period(const struct estimate *estimate, const struct window
     return period_ns < NS_PER_MS ? 0 : smaller(period_ns, LOG_FLUSH_PERIOD_NS_MAX);
 }
 
+/* A load that fills a record in the shortest linger is heavy.  The linger has a millisecond for
+ * each busy shard, so that the shards together start one record in a millisecond. */
+static uint64_t next_linger(const struct window *window)
+{
+    if (window->sums[LOG_DISK_WAL_BYTES] / LOG_LINGER_BYTES < window->length_ns / LINGER_NS_MIN) {
+        return 0;
+    }
+    uint64_t shards =
+        (window->sums[LOG_DISK_WAL_BUSY_NS] + window->length_ns / 2) / window->length_ns;
+    return smaller(larger(shards * NS_PER_MS, LINGER_NS_MIN), LINGER_NS_MAX);
+}
+
 static uint32_t next_congestion(uint32_t congestion, const struct window *window)
 {
     if (is_congested(window) && window->sums[LOG_DISK_IDLE_NS] <= window->length_ns / 2) {
@@ -164,11 +178,10 @@ static void end_window(struct log_disk_costs *costs, uint64_t length_ns)
     atomic_store(&costs->bytes_per_ms, estimate.bytes_per_ms);
     atomic_fetch_add(&costs->shortest_ns, atomic_load(&costs->shortest_ns) / SHORTEST_STEP_DIVISOR);
     atomic_store(&costs->congestion, next_congestion(atomic_load(&costs->congestion), &window));
-    atomic_store(&costs->busy_streams,
-                 (uint32_t)((window.sums[LOG_DISK_BUSY_STREAM_NS] + length_ns / 2) / length_ns));
     atomic_store(&costs->sync_ns, estimate.sync_ns);
     atomic_store(&costs->threshold_bytes, (uint32_t)next_threshold(&estimate, &window, limit));
     atomic_store(&costs->period_ns, (uint32_t)next_period(&estimate, &window, limit));
+    atomic_store(&costs->linger_ns, (uint32_t)next_linger(&window));
 }
 
 static void add(struct log_disk_costs *costs, enum log_disk_sum sum, uint64_t amount)
@@ -214,7 +227,9 @@ void log_disk_costs_note_write_back(struct log_disk_costs *costs, uint64_t bytes
     add(costs, LOG_DISK_WRITTEN_BACK_BYTES, bytes);
 }
 
-void log_disk_costs_note_busy_stream(struct log_disk_costs *costs, uint64_t duration_ns)
+/* A shard is busy for one linger after each record. */
+void log_disk_costs_note_wal_gap(struct log_disk_costs *costs, uint64_t gap_ns)
 {
-    add(costs, LOG_DISK_BUSY_STREAM_NS, duration_ns);
+    uint64_t linger_ns = atomic_load_explicit(&costs->linger_ns, memory_order_relaxed);
+    add(costs, LOG_DISK_WAL_BUSY_NS, smaller(gap_ns, larger(linger_ns, LINGER_NS_MIN)));
 }

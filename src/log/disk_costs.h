@@ -15,6 +15,7 @@
 #define LOG_WAL_THRESHOLD_MIN (8u << 10)
 #define LOG_WAL_THRESHOLD_DEFAULT (32u << 10)
 #define LOG_WAL_THRESHOLD_MAX (128u << 10)
+#define LOG_LINGER_BYTES (48u << 10) /* a WAL record of this size does not wait */
 #define LOG_CONGESTION_LASTING 16
 #define LOG_FLUSH_PERIOD_NS_MAX 100000000u
 
@@ -32,7 +33,7 @@ enum log_disk_sum {
     LOG_DISK_SLOW_FLUSH_NS,
     LOG_DISK_WAL_FLUSHES,
     LOG_DISK_WAL_BYTES,
-    LOG_DISK_BUSY_STREAM_NS,
+    LOG_DISK_WAL_BUSY_NS, /* of all shards */
     LOG_DISK_WRITTEN_BACK_BYTES,
     LOG_DISK_OWN_FLUSHES, /* of single logs, which sync their own files */
     LOG_DISK_OWN_BYTES,
@@ -51,11 +52,11 @@ struct log_disk_costs {
     _Atomic uint64_t sums[LOG_DISK_SUMS];
     _Atomic uint64_t shortest_ns; /* of the flushes of the last minutes */
     _Atomic uint32_t congestion;  /* rises with congested windows, and falls with others */
-    _Atomic uint32_t busy_streams;
     _Atomic uint64_t bytes_per_ms;
     _Atomic uint64_t sync_ns;
     _Atomic uint32_t threshold_bytes;
     _Atomic uint32_t period_ns;
+    _Atomic uint32_t linger_ns;
 };
 
 void log_disk_costs_begin_flush(struct log_disk_costs *costs, uint64_t now_ns);
@@ -63,8 +64,8 @@ void log_disk_costs_end_flush(struct log_disk_costs *costs, struct log_disk_work
                               uint64_t now_ns);
 /* Counts the second copy of a WAL generation. */
 void log_disk_costs_note_write_back(struct log_disk_costs *costs, uint64_t bytes);
-/* Counts a time in which the write-ahead stream of one shard was busy. */
-void log_disk_costs_note_busy_stream(struct log_disk_costs *costs, uint64_t duration_ns);
+/* Takes the time between two WAL records of one shard. */
+void log_disk_costs_note_wal_gap(struct log_disk_costs *costs, uint64_t gap_ns);
 
 /* Returns the size above which an append is cheaper with a sync of its own than with a second copy.
  */
@@ -83,10 +84,12 @@ static inline bool log_disk_is_congested(const struct log_disk_costs *costs)
     return atomic_load_explicit(&costs->congestion, memory_order_relaxed) >= LOG_CONGESTION_LASTING;
 }
 
-/* Returns how many write-ahead streams were busy in the last window, on average. */
-static inline uint32_t log_disk_busy_streams(const struct log_disk_costs *costs)
+/* Returns the interval at which WAL records that are not full start; 0: they start at once. */
+static inline uint32_t log_linger_ns(const struct log_disk_costs *costs)
 {
-    return atomic_load_explicit(&costs->busy_streams, memory_order_relaxed);
+    return log_disk_is_congested(costs)
+               ? atomic_load_explicit(&costs->linger_ns, memory_order_relaxed)
+               : 0;
 }
 
 /* Returns the period at which large flushes start; 0: they start at once. */

@@ -320,8 +320,7 @@ static void start_wal_flush(struct log_stream *stream)
         }
     }
     if (job != NULL) {
-        wal_linger_note_record(&stream->linger, stream->costs, job->flush.bytes,
-                               io_now_ns(stream->loop));
+        wal_linger_note_record(&stream->linger, stream->costs, io_now_ns(stream->loop));
         log_flush_job_start(job);
     }
     if (is_full) {
@@ -444,6 +443,9 @@ static void submit(const struct log_write *write,
     log->stream->unflushed_bytes += backlog->appended_bytes - backlog->counted_bytes;
     backlog->counted_bytes = backlog->appended_bytes;
     enqueue(log);
+    if (backlog->kind == LOG_QUEUE_WAL) {
+        wal_linger_note_append(&log->stream->linger, io_now_ns(log->stream->loop));
+    }
 }
 
 void log_stream_submit(struct log_stream *stream, const struct log_write *writes, size_t count,

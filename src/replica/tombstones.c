@@ -38,7 +38,7 @@ struct tombstone {
     uint32_t floor; /* minimum placement that may live */
 };
 
-/* Group ids are consecutive, so a group that is deleted as a whole costs about a bit. */
+/* Group ids are consecutive, so many groups that are deleted as a whole share a bitmap. */
 struct bitmap {
     uint64_t first_id;
     uint8_t bits[BITMAP_GROUPS / 8];

@@ -134,11 +134,11 @@ static void test_only_many_appends_to_a_congested_disk_linger(void **state)
     (void)state;
     begin(LOGS);
     assert_int_equal(count_waiting(500, MEDIUM), 0);
-    (void)count_waiting(400, SMALL);
+    (void)count_waiting(1000, SMALL);
     shard.stream->costs->congestion = 2 * LOG_CONGESTION_LASTING;
     assert_int_equal(count_waiting(500, SMALL), 0);
-    (void)count_waiting(400, MEDIUM);
-    assert_int_equal(count_waiting(50, MEDIUM), 42); /* the others fill a record */
+    (void)count_waiting(600, MEDIUM);
+    assert_int_equal(count_waiting(54, MEDIUM), 45); /* the others fill a record */
     elect();
     elect();
     assert_true(is_acked(0));
