@@ -197,7 +197,7 @@ def test_the_container_recipe_serves_as_process_one(fresh, from_tree):
     settings = follow_recipe(machine, from_tree)
     machine.run("mkdir /image/dev /image/proc")
     enter = 'mount --rbind /dev /image/dev; mount --rbind /proc /image/proc; exec chroot --userspec="$0" /image env "$@"'
-    start = ["sh", "-ec", enter, settings["USER"], settings["ENV"], "FLOTILLAD_ALLOW_INSECURE=true",
+    start = ["sh", "-ec", enter, settings["USER"], *settings["ENV"].split(), "FLOTILLAD_ALLOW_INSECURE=true",
              *json.loads(settings["ENTRYPOINT"])]
     for job in (send_messages, check_messages):
         with machine.running(*start) as container:
