@@ -157,7 +157,7 @@ def recycling(stand: Stand, work: str, size: int, load: Load) -> None:
 
 
 def capped(stand: Stand, partitions: int, kilobytes: int) -> None:
-    stand.start_all(1, partitions, has_kafka=False)
+    stand.start_all(1, partitions, has_kafka=True)
     for system, answer in stand.contest(repeating(kilobytes), stand.seconds):
         stand.note(f"capped, {partitions} partitions, {kilobytes} KB batches", system.name, answer)
 
@@ -193,7 +193,7 @@ def part(stand: Stand, partitions: int, megabytes: int) -> None:
     work = f"{'capped' if stand.is_capped else 'lasting'}, {partitions} partitions, {megabytes} MB/s of 1 KiB, linger 5 ms"
     if not stand.is_capped:
         stand.measure_disk()
-    stand.start_all(1, partitions, has_kafka=not stand.is_capped)
+    stand.start_all(1, partitions, has_kafka=True)
     for system, answer in stand.contest(paced(megabytes), stand.short_seconds):
         stand.note(work, system.name, answer)
 
