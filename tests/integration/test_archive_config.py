@@ -92,11 +92,12 @@ def test_a_broker_reports_a_refusal_without_secrets_and_stops_while_the_bucket_h
         return {key.split("/")[-3] for key in list(mock.objects) if "/tiered/" in key}
     upload(cluster, "accepted")
     wait_for(uploaded_topics, "the first upload, which waits for the verdict on ownership")
-    mock.script = [error(403, "SignatureDoesNotMatch")] * 10_000
+    # A refused check of the owner would keep a shard from its first upload.
+    mock.fault = lambda request: request.method == "PUT" and "/tiered/" in request.path and error(403, "SignatureDoesNotMatch")
     upload(cluster, "refused")
     wait_for(lambda: broker.metric("flotilla_archive_failures_total", 'operation="put"'), "a failure")
     broker.wait_for_log("the secret key is wrong")
-    mock.script = []
+    mock.fault = lambda request: None
     wait_for(lambda: len(uploaded_topics()) == 2, "the refused upload")
     wait_for(lambda: broker.metric("flotilla_archive_bytes_total", 'direction="upload"'), "an upload")
     mock.script = [stall] * 10_000
