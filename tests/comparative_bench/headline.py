@@ -22,11 +22,16 @@ FIGURES = PLOTTED | {
     "pause after `kill -9` of a leader, s": ("kill -9 of the leader", "s until the next acknowledgement"),
     "from the start to the first acknowledgement, s": ("a new broker", "s until the first acknowledgement"),
     "memory of a new broker, MB": ("a new broker", "MB")}
-CAPPED = {"64 KB batches: MB/s": ("64 KB batches", "MB/s"),
-          "16 KB batches: MB/s": ("16 KB batches", "MB/s"),
-          "keyed records at 20 MB/s: p99 latency, ms": ("20 MB/s of 1 KiB, linger 5 ms", "p99 ms"),
-          "keyed records at 60 MB/s: p99 latency, ms": ("60 MB/s of 1 KiB, linger 5 ms", "p99 ms"),
-          "keyed records at 60 MB/s: disk writes per second": ("60 MB/s of 1 KiB, linger 5 ms", "write requests/s")}
+KEYED_20, KEYED_60 = (f"{rate} MB/s of 1 KiB, linger 5 ms" for rate in (20, 60))
+CAPPED = {"64 KB batches: MB/s": ("64 KB batches", "MB/s", OURS),
+          "16 KB batches: MB/s": ("16 KB batches", "MB/s", OURS),
+          "16 KB batches, without recycling: MB/s": ("16 KB batches, no recycling", "MB/s", OURS),
+          "16 KB batches, Kafka: MB/s": ("16 KB batches", "MB/s", "Kafka"),
+          "keyed records at 20 MB/s: p99 latency, ms": (KEYED_20, "p99 ms", OURS),
+          "keyed records at 60 MB/s: p99 latency, ms": (KEYED_60, "p99 ms", OURS),
+          "keyed records at 60 MB/s, Kafka: p99 latency, ms": (KEYED_60, "p99 ms", "Kafka"),
+          "keyed records at 60 MB/s: disk writes per second": (KEYED_60, "write requests/s", OURS),
+          "keyed records at 60 MB/s, Kafka: disk writes per second": (KEYED_60, "write requests/s", "Kafka")}
 
 Medians = dict[tuple[str, str, str], float]  # by work, unit and system
 
@@ -51,16 +56,15 @@ def panels(values: Medians) -> dict[str, dict[str, float]]:
 
 
 def renewed(page: str, values: Medians) -> str:
-    if lacking := {work for work, unit in FIGURES.values() if (work, unit, "Kafka") not in values}:
+    uncapped = {title: [(work, unit, system) for system in SYSTEMS] for title, (work, unit) in FIGURES.items()}
+    capped = {title: [(f"capped, {count} partitions, {load}", unit, system) for count in (12, 100)]
+              for title, (load, unit, system) in CAPPED.items()}
+    needed = {key for keys in (*uncapped.values(), *capped.values()) for key in keys}
+    if lacking := {work for work, _, system in needed - values.keys() if system == "Kafka"}:
         raise SystemExit(f"The summary needs a warm Kafka in {sorted(lacking)}. Measure these again, with more --warm-seconds.")
-    tables = {
-        "beside Kafka": [["", *SYSTEMS], *([title, *(rounded(values[work, unit, system]) for system in SYSTEMS)]
-                                           for title, (work, unit) in FIGURES.items())],
-        "capped": [["", "12 partitions", "100 partitions"], *(
-            [title, *(rounded(values[f"capped, {count} partitions, {load}", unit, OURS]) for count in (12, 100))]
-            for title, (load, unit) in CAPPED.items())]}
-    for name, (titles, *lines) in tables.items():
+    for name, columns, rows in (("beside Kafka", SYSTEMS, uncapped), ("capped", ("12 partitions", "100 partitions"), capped)):
+        lines = [[title, *(rounded(values[key]) for key in keys)] for title, keys in rows.items()]
         before, mark, rest = page.partition(f"<!-- headline: {name} -->\n")
-        table = "".join(f"| {' | '.join(line)} |\n" for line in (titles, ["---", "---:", "---:"], *lines))
+        table = "".join(f"| {' | '.join(line)} |\n" for line in (["", *columns], ["---", "---:", "---:"], *lines))
         page = f"{before}{mark}{table}\n{rest[rest.index('<!-- end -->'):]}"
     return page

@@ -39,10 +39,11 @@ class TableTest(unittest.TestCase):
         self.assertEqual(headline.medians(results.table()), {("produce", "k/s", "Flotilla"): 2000, ("produce", "k/s", "Kafka"): 0.5})
 
     def test_the_headline_refuses_a_kafka_that_was_not_warm(self) -> None:
-        results = Results()
-        results.add(headline.PART_LOAD, "MB/s", "Kafka", 60, Usage(jit=0.2))
-        with self.assertRaisesRegex(SystemExit, headline.PART_LOAD):
-            headline.renewed(headline.PAGE.read_text(), headline.medians(f"{results.table()}\n{headline.ALL_RESULTS.read_text()}"))
+        for work in (headline.PART_LOAD, "capped, 100 partitions, 16 KB batches"):
+            results = Results()
+            results.add(work, "MB/s", "Kafka", 60, Usage(jit=0.2))
+            with self.assertRaisesRegex(SystemExit, work):
+                headline.renewed(headline.PAGE.read_text(), headline.medians(f"{results.table()}\n{headline.ALL_RESULTS.read_text()}"))
 
     def test_the_headline_has_the_recorded_figures(self) -> None:
         page = headline.PAGE.read_text()
