@@ -9,7 +9,7 @@ subdir('integration')
 subdir('chaos')
 subdir('registry')
 
-test('style', python, args: [meson.project_source_root() / 'tools' / 'check_style'], suite: 'style', timeout: 120)
+test('style', python, args: [meson.project_source_root() / 'tools' / 'check_style'], suite: 'style')
 test('check_layers', python, args: files('style/test_check_layers.py'), suite: 'style')
 test('check_links', python, args: files('style/test_check_links.py'), suite: 'style')
 test('ci_steps', python, args: files('style/test_ci_steps.py'), suite: 'style')

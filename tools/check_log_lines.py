@@ -7,6 +7,7 @@ beginning of the line, or a part after a value, with "…" for each value:
     tools/check_log_lines.py
 """
 import collections.abc
+import functools
 import pathlib
 import re
 import sys
@@ -30,10 +31,11 @@ def text_of(literals: str) -> str:
     return CONVERSION.sub(VALUE, text.replace("%" + VALUE, VALUE)).replace('\\"', '"')
 
 
-def describes(quote: str, text: str) -> bool:
-    """Whether the text begins with the quote, or holds it if the quote begins with a value."""
+@functools.cache
+def pattern_of(quote: str) -> re.Pattern[str]:
+    """Matches a text that begins with the quote, or holds it if the quote begins with a value."""
     pattern = r"\S*\0\S*".join(re.escape(part) for part in quote.split("…"))
-    return re.search(pattern if quote.startswith("…") else rf"\A{pattern}", text) is not None
+    return re.compile(pattern if quote.startswith("…") else rf"\A{pattern}")
 
 
 def quotes_of_page() -> collections.abc.Iterator[tuple[int, str]]:
@@ -58,13 +60,13 @@ def check(report: collections.abc.Callable[[pathlib.Path, int, str], None]) -> N
         texts += [text_of(match.group()) for match in LITERAL.finditer(source)]
         for match in WARNING.finditer(source):
             text = text_of(match.group(1))
-            if re.search("[a-z]{3}", text) and not any(describes(quote, text) for _, quote in quotes):
+            if re.search("[a-z]{3}", text) and not any(pattern_of(quote).search(text) for _, quote in quotes):
                 shown = text.replace(VALUE, "…")
                 report(path, source.count("\n", 0, match.start()) + 1,
                        f'docs/reference/LOG_LINES.md does not explain "{shown}": add it, or change the row with the old words')
     for page, quoted in ((PAGE, quotes), *((manual, list(quotes_of_manual(manual))) for manual in MANUALS)):
         for number, quote in quoted:
-            if not any(describes(quote, text) for text in texts):
+            if not any(pattern_of(quote).search(text) for text in texts):
                 report(page, number, f'no log line says "{quote}" any more: change or remove it')
 
 
