@@ -17,6 +17,8 @@
 #define CONGESTION_MAX (LOG_CONGESTION_LASTING + 120)
 #define LINGER_NS_MIN (6 * NS_PER_MS)
 #define LINGER_NS_MAX (32 * NS_PER_MS)
+#define LINGER_WINDOWS_MIN 8
+#define LINGER_WINDOWS_MAX 120
 #define BYTES_PER_MS_MIN 50000 /* a lower rate shows a light load, and not the bandwidth */
 #define BYTES_PER_MS_FIRST (1u << 20)
 /* Steps of one window.  A trial of the bandwidth writes all bytes twice, so it is rare. */
@@ -55,6 +57,11 @@ static uint64_t larger(uint64_t left, uint64_t right)
 static bool is_congested(const struct window *window)
 {
     return window->sums[LOG_DISK_SLOW_FLUSH_NS] > window->sums[LOG_DISK_FLUSH_NS] / 3;
+}
+
+static bool is_busy_and_congested(const struct window *window)
+{
+    return is_congested(window) && window->sums[LOG_DISK_IDLE_NS] <= window->length_ns / 2;
 }
 
 /* A period leaves the disk idle on purpose. */
@@ -128,24 +135,34 @@ static uint64_t next_period(const struct estimate *estimate, const struct window
     return period_ns < NS_PER_MS ? 0 : smaller(period_ns, LOG_FLUSH_PERIOD_NS_MAX);
 }
 
-/* A load that fills a record in the shortest linger is heavy.  The linger has a millisecond for
- * each busy shard, so that the shards together start one record in a millisecond. */
+/* The linger has a millisecond for each busy shard, so that the shards together start one record in
+ * a millisecond. */
 static uint64_t next_linger(const struct window *window)
 {
-    if (window->sums[LOG_DISK_WAL_BYTES] / LOG_LINGER_BYTES < window->length_ns / LINGER_NS_MIN) {
-        return 0;
-    }
     uint64_t shards =
         (window->sums[LOG_DISK_WAL_BUSY_NS] + window->length_ns / 2) / window->length_ns;
     return smaller(larger(shards * NS_PER_MS, LINGER_NS_MIN), LINGER_NS_MAX);
 }
 
+/* The linger saves syncs if the shards start more than one record in a millisecond, and padding if
+ * their load fills a record in the shortest linger. */
+static bool would_linger_pay(const struct window *window)
+{
+    return window->sums[LOG_DISK_WAL_FLUSHES] > window->length_ns / NS_PER_MS ||
+           window->sums[LOG_DISK_WAL_BYTES] / LOG_LINGER_BYTES >= window->length_ns / LINGER_NS_MIN;
+}
+
+/* Returns a count of windows, less those that pass in this time. */
+static uint32_t counted_down(uint32_t windows, uint64_t passed_ns)
+{
+    return windows - (uint32_t)smaller(windows, passed_ns / WINDOW_NS);
+}
+
 static uint32_t next_congestion(uint32_t congestion, const struct window *window)
 {
-    if (is_congested(window) && window->sums[LOG_DISK_IDLE_NS] <= window->length_ns / 2) {
-        return (uint32_t)smaller(congestion + CONGESTION_STEP, CONGESTION_MAX);
-    }
-    return congestion - (uint32_t)smaller(congestion, window->length_ns / WINDOW_NS);
+    return is_busy_and_congested(window)
+               ? (uint32_t)smaller(congestion + CONGESTION_STEP, CONGESTION_MAX)
+               : counted_down(congestion, window->length_ns);
 }
 
 /* A write-back can span two windows, so the second one gets what exceeds the first one's records.
@@ -165,7 +182,7 @@ static struct window take_window(struct log_disk_costs *costs, uint64_t length_n
     return window;
 }
 
-static void end_window(struct log_disk_costs *costs, uint64_t length_ns)
+static void adapt_flushes(struct log_disk_costs *costs, const struct window *window)
 {
     uint64_t bytes_per_ms = atomic_load(&costs->bytes_per_ms);
     struct estimate estimate = {.bytes_per_ms =
@@ -173,15 +190,42 @@ static void end_window(struct log_disk_costs *costs, uint64_t length_ns)
                                 .sync_ns = atomic_load(&costs->sync_ns),
                                 .threshold_bytes = log_wal_threshold(costs),
                                 .period_ns = log_flush_period_ns(costs)};
-    const struct window window = take_window(costs, length_ns);
-    enum limit limit = measure(&estimate, &window);
+    enum limit limit = measure(&estimate, window);
     atomic_store(&costs->bytes_per_ms, estimate.bytes_per_ms);
+    atomic_store(&costs->sync_ns, estimate.sync_ns);
+    atomic_store(&costs->threshold_bytes, (uint32_t)next_threshold(&estimate, window, limit));
+    atomic_store(&costs->period_ns, (uint32_t)next_period(&estimate, window, limit));
+}
+
+/* Records that start together queue in the disk, so only a window without the linger shows whether
+ * the disk needs it.  Each such window doubles or halves the time for which the linger stays on. */
+static void adapt_linger(struct log_disk_costs *costs, const struct window *window)
+{
+    uint32_t windows = atomic_load(&costs->linger_windows);
+    uint32_t left = atomic_load(&costs->linger_windows_left);
+    if (left == 0 && is_busy_and_congested(window) && would_linger_pay(window) &&
+        (windows > 0 || log_disk_is_congested(costs))) {
+        windows = (uint32_t)smaller(larger(2ull * windows, LINGER_WINDOWS_MIN), LINGER_WINDOWS_MAX);
+        left = windows;
+    } else {
+        uint64_t passed = window->length_ns / WINDOW_NS;
+        windows >>= smaller(passed - smaller(passed, left), 31);
+        left = counted_down(left, window->length_ns);
+    }
+    atomic_store(&costs->linger_windows, windows);
+    atomic_store(&costs->linger_windows_left, left);
+    atomic_store(&costs->linger_ns, (uint32_t)next_linger(window));
+}
+
+static void end_window(struct log_disk_costs *costs, uint64_t length_ns)
+{
+    const struct window window = take_window(costs, length_ns);
     atomic_fetch_add(&costs->shortest_ns, atomic_load(&costs->shortest_ns) / SHORTEST_STEP_DIVISOR);
     atomic_store(&costs->congestion, next_congestion(atomic_load(&costs->congestion), &window));
-    atomic_store(&costs->sync_ns, estimate.sync_ns);
-    atomic_store(&costs->threshold_bytes, (uint32_t)next_threshold(&estimate, &window, limit));
-    atomic_store(&costs->period_ns, (uint32_t)next_period(&estimate, &window, limit));
-    atomic_store(&costs->linger_ns, (uint32_t)next_linger(&window));
+    if (costs->fixed_threshold_bytes == 0) {
+        adapt_flushes(costs, &window);
+        adapt_linger(costs, &window);
+    }
 }
 
 static void add(struct log_disk_costs *costs, enum log_disk_sum sum, uint64_t amount)
@@ -216,10 +260,18 @@ void log_disk_costs_end_flush(struct log_disk_costs *costs, struct log_disk_work
     add(costs, work.is_wal ? LOG_DISK_WAL_BYTES : LOG_DISK_OWN_BYTES, work.bytes);
     add(costs, LOG_DISK_OWN_NS, work.is_wal ? 0 : work.queued_ns + work.duration_ns);
     uint64_t begin_ns = atomic_load(&costs->window_ns);
-    if (costs->fixed_threshold_bytes == 0 && now_ns >= begin_ns + WINDOW_NS &&
+    if (now_ns >= begin_ns + WINDOW_NS &&
         atomic_compare_exchange_strong(&costs->window_ns, &begin_ns, now_ns)) {
         end_window(costs, now_ns - begin_ns);
     }
+}
+
+bool log_disk_is_congested_at(const struct log_disk_costs *costs, uint64_t now_ns)
+{
+    uint64_t idle_ns = atomic_load(&costs->running) > 0
+                           ? 0
+                           : now_ns - smaller(atomic_load(&costs->idle_since_ns), now_ns);
+    return counted_down(atomic_load(&costs->congestion), idle_ns) >= LOG_CONGESTION_LASTING;
 }
 
 void log_disk_costs_note_write_back(struct log_disk_costs *costs, uint64_t bytes)

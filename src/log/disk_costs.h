@@ -57,6 +57,8 @@ struct log_disk_costs {
     _Atomic uint32_t threshold_bytes;
     _Atomic uint32_t period_ns;
     _Atomic uint32_t linger_ns;
+    _Atomic uint32_t linger_windows;      /* for which the linger was turned on last */
+    _Atomic uint32_t linger_windows_left; /* the last one only lets the disk's queue drain */
 };
 
 void log_disk_costs_begin_flush(struct log_disk_costs *costs, uint64_t now_ns);
@@ -84,10 +86,13 @@ static inline bool log_disk_is_congested(const struct log_disk_costs *costs)
     return atomic_load_explicit(&costs->congestion, memory_order_relaxed) >= LOG_CONGESTION_LASTING;
 }
 
+/* Also counts the idle time since the last flush, in which no window has ended. */
+bool log_disk_is_congested_at(const struct log_disk_costs *costs, uint64_t now_ns);
+
 /* Returns the interval at which WAL records that are not full start; 0: they start at once. */
 static inline uint32_t log_linger_ns(const struct log_disk_costs *costs)
 {
-    return log_disk_is_congested(costs)
+    return atomic_load_explicit(&costs->linger_windows_left, memory_order_relaxed) > 1
                ? atomic_load_explicit(&costs->linger_ns, memory_order_relaxed)
                : 0;
 }

@@ -444,7 +444,9 @@ static void submit(const struct log_write *write,
     backlog->counted_bytes = backlog->appended_bytes;
     enqueue(log);
     if (backlog->kind == LOG_QUEUE_WAL) {
-        wal_linger_note_append(&log->stream->linger, io_now_ns(log->stream->loop));
+        struct log_stream *stream = log->stream;
+        wal_linger_note_append(&stream->linger, stream->queues[LOG_QUEUE_WAL].running_count > 0,
+                               io_now_ns(stream->loop));
     }
 }
 

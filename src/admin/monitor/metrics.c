@@ -686,7 +686,8 @@ static void print_flush_times(FILE *out, struct broker *broker)
     print_head(out, WAL_THRESHOLD);
     fprintf(out, WAL_THRESHOLD " %" PRIu32 "\n", log_wal_threshold(&broker->disk_costs));
     print_head(out, DISK_CONGESTED);
-    fprintf(out, DISK_CONGESTED " %d\n", log_disk_is_congested(&broker->disk_costs));
+    uint64_t now_ns = io_clock_ns(broker_shard_at(broker, 0)->loop);
+    fprintf(out, DISK_CONGESTED " %d\n", log_disk_is_congested_at(&broker->disk_costs, now_ns));
 }
 
 static void print_produce_stages(FILE *out, struct broker *broker)

@@ -489,7 +489,8 @@ static const struct config_row rows[] = {
          "deleted, to overwrite it with a new segment. 0: files are removed at once."),
     UINT("wal_threshold_bytes", wal_threshold_bytes, "0", 0, 1 << 20, "",
          "Size up to which a partition's append shares a sync through the write-ahead stream, and "
-         "is written twice. 0: the broker chooses by the disk's measured costs."),
+         "is written twice. 0: the broker chooses by the disk's measured costs, and on a congested "
+         "disk also delays flushes to save IOPS."),
     UINT("page_cache_keep_ms", page_cache_keep_ms, "300000", 0, INT32_MAX, "",
          "Time after a partition's last read for which its leader leaves large writes in the page "
          "cache. 0: also without any read."),

@@ -3,8 +3,8 @@ log_fixture_dependencies = [log_dependency, wire_dependency, base_dependency]
 log_fixture_dependency = declare_dependency(dependencies: log_fixture_dependencies,
   link_whole: static_library('log_fixture', 'fake_io.c', 'log_fixture.c', dependencies: log_fixture_dependencies))
 
-foreach name : ['cache', 'checked', 'control_log', 'damage', 'disk_costs', 'faults', 'fetch_records', 'model', 'opening',
-  'recovery', 'recycling', 'retention', 'scrub', 'settle', 'transactions', 'wal_linger']
+foreach name : ['cache', 'checked', 'congestion', 'control_log', 'damage', 'disk_costs', 'faults', 'fetch_records',
+  'model', 'opening', 'recovery', 'recycling', 'retention', 'scrub', 'settle', 'transactions', 'wal_linger']
   test('log_' + name,
     executable('test_log_' + name, 'test_' + name + '.c', dependencies: [log_fixture_dependency, cmocka_dependency]),
     suite: ['unit', 'one_thread'], timeout: 120)
