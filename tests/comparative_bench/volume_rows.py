@@ -162,7 +162,7 @@ def capped(stand: Stand, partitions: int, kilobytes: int) -> None:
         stand.note(f"capped, {partitions} partitions, {kilobytes} KB batches", system.name, answer)
 
 
-def compare_shards(stand: Stand, partitions: int, load_name: str, load: Load) -> None:
+def compare_shards(stand: Stand, partitions: int, load_name: str, load: Load, unit: str, figure: Callable[[Answer], float]) -> None:
     bench, work = stand.bench, f"capped, {partitions} partitions, {load_name}"
     builds = {OURS: bench.places.build} | ({"baseline": bench.baseline} if bench.baseline else {})
     variants: dict[System, tuple[str, int]] = {}
@@ -171,22 +171,24 @@ def compare_shards(stand: Stand, partitions: int, load_name: str, load: Load) ->
             broker = stand.stack.enter_context(Flotilla(f"{name} {count}", bench.places, 1, programs=programs, shards=count))
             stand.start(broker, partitions)
             variants[broker] = name, count
-    rates: dict[tuple[str, int], list[float]] = {variant: [] for variant in variants.values()}
+    values: dict[tuple[str, int], list[float]] = {variant: [] for variant in variants.values()}
     for system, answer in stand.contest(load, stand.short_seconds):
         name, count = variants[system]
         stand.note(f"{work}, {count} shard{'s' * (count > 1)}", name, answer)
-        rates[name, count].append(answer["durable_rate"])
+        values[name, count].append(figure(answer))
     for name in builds:
-        for one, many in zip(rates[name, 1], rates[name, MANY_SHARDS], strict=True):
-            bench.note(f"{work}, {MANY_SHARDS} shards", "share of one shard's rate", name, many / one)
+        for one, many in zip(values[name, 1], values[name, MANY_SHARDS], strict=True):
+            bench.note(f"{work}, {MANY_SHARDS} shards", unit, name, many / one)
 
 
 def shards(stand: Stand, partitions: int, kilobytes: int) -> None:
-    compare_shards(stand, partitions, f"{kilobytes} KB batches", repeating(kilobytes))
+    compare_shards(stand, partitions, f"{kilobytes} KB batches", repeating(kilobytes),
+                   "share of one shard's rate", lambda answer: answer["durable_rate"])
 
 
-def shards_part(stand: Stand) -> None:
-    compare_shards(stand, 100, "20 MB/s of 1 KiB, linger 5 ms", paced(20))
+def shards_part(stand: Stand, megabytes: int) -> None:
+    compare_shards(stand, 100, f"{megabytes} MB/s of 1 KiB, linger 5 ms", paced(megabytes),
+                   "times one shard's write requests", lambda answer: answer["traffic"].writes / answer["seconds"])
 
 
 def part(stand: Stand, partitions: int, megabytes: int) -> None:
@@ -266,7 +268,8 @@ def variants_of(row: Callable[..., None], pattern: str, key: str, values: list[i
 
 CAPPED_GROUPS = {"capped": variants_of(capped, "capped_{}_{}kb", "kilobytes", [64, 16]),
                  "unrecycled": variants_of(unrecycled, "unrecycled_{}_{}kb", "kilobytes", [16]),
-                 "shards": variants_of(shards, "shards_{}_{}kb", "kilobytes", [64, 16]) | {"shards_part": shards_part},
+                 "shards": variants_of(shards, "shards_{}_{}kb", "kilobytes", [64, 16]),
+                 "shards_part": {f"shards_part_{rate}mb": functools.partial(shards_part, megabytes=rate) for rate in (4, 20)},
                  "capped_part": variants_of(part, "capped_part_{}_{}mb", "megabytes", [20, 60])}
 GROUPS: dict[str, Rows] = {
     "uncapped": {"lasting_ceiling": ceiling, "lasting_alone": alone, "lasting_p99": functools.partial(latency, has_bulk=False),
