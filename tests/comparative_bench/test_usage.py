@@ -24,6 +24,10 @@ class LimitTest(unittest.TestCase):
                          "no single limit: processor 89 % (brokers 20 %, client 60 %), disk 30 % (busy 100 %)")
         self.assertEqual(Usage(processor=0.4, brokers=0.4).verdict(), "no single limit: processor 40 % (brokers 40 %, client 0 %)")
 
+    def test_the_processor_is_as_busy_as_its_parts(self) -> None:
+        self.assertEqual(Usage(processor=0.05, brokers=0.11, client=0.07).verdict(),
+                         "no single limit: processor 18 % (brokers 11 %, client 7 %)")
+
     def test_plain_writers_take_the_shape_of_a_load(self) -> None:
         self.assertEqual(machine.writers_like(12, 3, 12 * 163_000), (36, 40 * 4096))
         self.assertEqual(machine.writers_like(1, 3, 100 << 20), machine.Writers())

@@ -39,16 +39,18 @@ class Usage:
         """Names the resource that is nearest to its end. A client also limits by taking most of a busy processor."""
         stolen = f", stolen {percent(self.stolen)}" if self.stolen >= STOLEN_SHARE_SHOWN else ""
         parts = f"brokers {percent(self.brokers)}, client {percent(self.client)}{stolen}"
-        processor = f"processor {percent(self.processor)} ({parts})"
+        # The kernel samples the idle time at its ticks, which a paced load can miss. The processes' times are exact.
+        share = max(self.processor, min(1, self.brokers + self.client + self.stolen))
+        processor = f"processor {percent(share)} ({parts})"
         disk = "" if self.disk is None else f"disk {percent(self.disk)} (busy {percent(self.disk_busy)})"
-        fullest = max(self.processor, self.disk or 0, self.client_thread)
+        fullest = max(share, self.disk or 0, self.client_thread)
         if fullest < NEAR_SHARE:
             return f"no single limit: {processor}" + (f", {disk}" if disk else "")
         if fullest == self.disk:
             return disk
         if fullest == self.client_thread:
             return f"client: {percent(self.client_thread)} of one thread"
-        return f"client: {processor}" if self.client > self.processor / 2 else processor
+        return f"client: {processor}" if self.client > share / 2 else processor
 
     def verdict(self) -> str:
         return self.limit() + ("" if self.is_warm else f"; not warm: JIT {percent(self.jit)}")
