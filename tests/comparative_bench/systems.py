@@ -254,6 +254,9 @@ class Flotilla(KafkaSpeaker):
     def command(self, number: int) -> list[str]:
         return ["env", *self.environment, str(self.programs / "flotillad"), "--config", f"{number}.yaml"]
 
+    def wal_file_bytes(self) -> int:
+        return sum(path.stat().st_size for path in self.directory.glob("data*/wal/*"))
+
     def stage_totals(self) -> dict[tuple[str, str], float]:
         totals: dict[tuple[str, str], float] = {}
         for number in self.processes:

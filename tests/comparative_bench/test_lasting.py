@@ -5,6 +5,7 @@ import tempfile
 import unittest
 import unittest.mock
 
+import lead_in
 import machine
 import volume
 from results import Results
@@ -12,6 +13,14 @@ from tail import Tail, TailError
 from traffic import Cap, Traffic, durable_bytes
 
 CAP = Cap(3000, 125_000_000)
+
+
+class LeadInTest(unittest.TestCase):
+    def test_the_load_repeats_while_the_wal_files_grow(self) -> None:
+        for step_bytes, steps in (40, 4), (100, 2), (1, lead_in.STEPS_MAX):
+            load = unittest.mock.Mock()
+            lead_in.run(load, lambda load=load, step_bytes=step_bytes: min(100, load.call_count * step_bytes))
+            self.assertEqual(load.call_count, steps)
 
 
 class TrafficTest(unittest.TestCase):

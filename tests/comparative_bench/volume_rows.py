@@ -7,6 +7,7 @@ import multiprocessing
 import time
 from collections.abc import Callable, Iterator
 
+import lead_in
 import machine
 import volume
 from ceiling import random_batch
@@ -22,7 +23,6 @@ SEGMENT_BYTES = {12: 32 << 20, 100: 8 << 20}  # by partitions
 SLOW_SEGMENT_BYTES = 3 << 20  # single messages must fill one in the shortest load
 SECONDS_MIN, SECONDS_MAX = 5, 150
 SHORT_DIVISOR = 4  # of a load's length, in the rows that have many variants
-LEAD_IN_SECONDS = 2
 RETENTION_CHECK_MS = 500
 WARM_FACTOR = 4  # times the warm-up of other loads, for each broker
 WARM_STEP_SECONDS = 10
@@ -34,6 +34,11 @@ BULK: dict[str, object] = {"size": 60_000, "rate": 1000, "spread": 1, "linger.ms
 
 Load = Callable[[FullTopic, int], Answer]  # takes the seconds
 FULL_SPEED: Load = functools.partial(FullTopic.produce, flags={"size": 1024})
+
+
+def unmeasured(topic: FullTopic, load: Load, seconds: int) -> Answer:
+    with topic.consumed():
+        return load(topic, seconds)
 
 
 class Stand:
@@ -77,13 +82,11 @@ class Stand:
         for system, (topic, *_) in self.topics.items():
             system.start().await_leaders(topic.name, topic.partitions)
 
-    def lead_in(self, topic: FullTopic, load: Load) -> None:
-        """Runs the load without measuring it; for Kafka, until the JIT compilers rest."""
-        is_kafka = isinstance(topic.system, Kafka)
+    def warm_up(self, topic: FullTopic, load: Load) -> None:
+        """Runs the load without measuring it, until Kafka's JIT compilers rest."""
         deadline = time.monotonic() + WARM_FACTOR * topic.system.size * self.bench.warm_seconds
         while True:
-            with topic.consumed():
-                usage = load(topic, WARM_STEP_SECONDS if is_kafka else LEAD_IN_SECONDS)["usage"]
+            usage = unmeasured(topic, load, WARM_STEP_SECONDS)["usage"]
             if usage.is_warm or time.monotonic() > deadline:
                 return
             print(f"warming {topic.system.name} up: JIT {percent(usage.jit)}", flush=True)
@@ -91,10 +94,14 @@ class Stand:
     def contest(self, load: Load, seconds: int) -> Iterator[tuple[System, Answer]]:
         if self.is_capped:
             self.restart_under_cap()
-        for topics in self.topics.values():
-            self.lead_in(topics[0], load)
+        for system, topics in self.topics.items():
+            if isinstance(system, Kafka):
+                self.warm_up(topics[0], load)
         for system in self.bench.turns(list(self.topics)):
-            topics, stages = self.topics[system], system.stage_totals()
+            topics = self.topics[system]
+            if isinstance(system, Flotilla):
+                lead_in.run(functools.partial(unmeasured, topics[0], load), system.wal_file_bytes)
+            stages = system.stage_totals()
             answer = measure(self.volume, topics, functools.partial(load, topics[0], seconds))
             means = stage_means(stages, system.stage_totals())
             if means:
