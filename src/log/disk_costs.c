@@ -17,8 +17,8 @@
 #define CONGESTION_MAX (LOG_CONGESTION_LASTING + 120)
 #define LINGER_NS_MIN (6 * NS_PER_MS)
 #define LINGER_NS_MAX (32 * NS_PER_MS)
-#define LINGER_WINDOWS_MIN 8
-#define LINGER_WINDOWS_MAX 120
+#define LINGER_PHASES 120
+#define LINGER_JUDGING_PHASE 20
 #define BYTES_PER_MS_MIN 50000 /* a lower rate shows a light load, and not the bandwidth */
 #define BYTES_PER_MS_FIRST (1u << 20)
 /* Steps of one window.  A trial of the bandwidth writes all bytes twice, so it is rare. */
@@ -135,21 +135,16 @@ static uint64_t next_period(const struct estimate *estimate, const struct window
     return period_ns < NS_PER_MS ? 0 : smaller(period_ns, LOG_FLUSH_PERIOD_NS_MAX);
 }
 
-/* The linger has a millisecond for each busy shard, so that the shards together start one record in
- * a millisecond. */
+/* A load that fills a record in the shortest linger is heavy.  The linger has a millisecond for
+ * each busy shard, so that the shards together start one record in a millisecond. */
 static uint64_t next_linger(const struct window *window)
 {
+    if (window->sums[LOG_DISK_WAL_BYTES] / LOG_LINGER_BYTES < window->length_ns / LINGER_NS_MIN) {
+        return 0;
+    }
     uint64_t shards =
         (window->sums[LOG_DISK_WAL_BUSY_NS] + window->length_ns / 2) / window->length_ns;
     return smaller(larger(shards * NS_PER_MS, LINGER_NS_MIN), LINGER_NS_MAX);
-}
-
-/* The linger saves syncs if the shards start more than one record in a millisecond, and padding if
- * their load fills a record in the shortest linger. */
-static bool would_linger_pay(const struct window *window)
-{
-    return window->sums[LOG_DISK_WAL_FLUSHES] > window->length_ns / NS_PER_MS ||
-           window->sums[LOG_DISK_WAL_BYTES] / LOG_LINGER_BYTES >= window->length_ns / LINGER_NS_MIN;
 }
 
 /* Returns a count of windows, less those that pass in this time. */
@@ -197,24 +192,20 @@ static void adapt_flushes(struct log_disk_costs *costs, const struct window *win
     atomic_store(&costs->period_ns, (uint32_t)next_period(&estimate, window, limit));
 }
 
-/* Records that start together queue in the disk, so only a window without the linger shows whether
- * the disk needs it.  Each such window doubles or halves the time for which the linger stays on. */
+/* Records that start together queue in the disk, which looks like congestion.  The linger therefore
+ * pauses for two windows: in the first the queue drains, and the second judges the disk. */
 static void adapt_linger(struct log_disk_costs *costs, const struct window *window)
 {
-    uint32_t windows = atomic_load(&costs->linger_windows);
-    uint32_t left = atomic_load(&costs->linger_windows_left);
-    if (left == 0 && is_busy_and_congested(window) && would_linger_pay(window) &&
-        (windows > 0 || log_disk_is_congested(costs))) {
-        windows = (uint32_t)smaller(larger(2ull * windows, LINGER_WINDOWS_MIN), LINGER_WINDOWS_MAX);
-        left = windows;
-    } else {
-        uint64_t passed = window->length_ns / WINDOW_NS;
-        windows >>= smaller(passed - smaller(passed, left), 31);
-        left = counted_down(left, window->length_ns);
+    uint32_t phase = atomic_load(&costs->linger_phase);
+    if (phase == LINGER_JUDGING_PHASE && !is_busy_and_congested(window)) {
+        atomic_store(&costs->congestion, (uint32_t)smaller(atomic_load(&costs->congestion),
+                                                           LOG_CONGESTION_LASTING - 1));
     }
-    atomic_store(&costs->linger_windows, windows);
-    atomic_store(&costs->linger_windows_left, left);
-    atomic_store(&costs->linger_ns, (uint32_t)next_linger(window));
+    uint64_t linger_ns = next_linger(window);
+    phase = log_disk_is_congested(costs) ? (phase + (linger_ns > 0)) % LINGER_PHASES : 0;
+    bool is_paused = phase == LINGER_JUDGING_PHASE - 1 || phase == LINGER_JUDGING_PHASE;
+    atomic_store(&costs->linger_phase, phase);
+    atomic_store(&costs->linger_ns, is_paused ? 0 : (uint32_t)linger_ns);
 }
 
 static void end_window(struct log_disk_costs *costs, uint64_t length_ns)

@@ -57,8 +57,7 @@ struct log_disk_costs {
     _Atomic uint32_t threshold_bytes;
     _Atomic uint32_t period_ns;
     _Atomic uint32_t linger_ns;
-    _Atomic uint32_t linger_windows;      /* for which the linger was turned on last */
-    _Atomic uint32_t linger_windows_left; /* the last one only lets the disk's queue drain */
+    _Atomic uint32_t linger_phase; /* counts the windows of a linger, in a cycle */
 };
 
 void log_disk_costs_begin_flush(struct log_disk_costs *costs, uint64_t now_ns);
@@ -89,10 +88,18 @@ static inline bool log_disk_is_congested(const struct log_disk_costs *costs)
 /* Also counts the idle time since the last flush, in which no window has ended. */
 bool log_disk_is_congested_at(const struct log_disk_costs *costs, uint64_t now_ns);
 
+/* Returns the number of shards that divide the large flushes among them. */
+static inline uint32_t log_dividing_shards(const struct log_disk_costs *costs)
+{
+    return costs->fixed_threshold_bytes == 0 && log_disk_is_congested(costs)
+               ? atomic_load(&costs->large_shards)
+               : 1;
+}
+
 /* Returns the interval at which WAL records that are not full start; 0: they start at once. */
 static inline uint32_t log_linger_ns(const struct log_disk_costs *costs)
 {
-    return atomic_load_explicit(&costs->linger_windows_left, memory_order_relaxed) > 1
+    return log_disk_is_congested(costs)
                ? atomic_load_explicit(&costs->linger_ns, memory_order_relaxed)
                : 0;
 }

@@ -335,9 +335,7 @@ static bool may_start(const struct log_stream *stream, enum log_queue_kind kind)
     if (kind == LOG_QUEUE_SMALL) {
         return count < SMALL_FLUSHES_MAX;
     }
-    uint32_t shards =
-        log_disk_is_congested(stream->costs) ? atomic_load(&stream->costs->large_shards) : 1;
-    return count * shards < DISK_FLUSHES_MAX;
+    return count * log_dividing_shards(stream->costs) < DISK_FLUSHES_MAX;
 }
 
 static void start_own_flushes(struct log_stream *stream, enum log_queue_kind kind)
@@ -444,9 +442,7 @@ static void submit(const struct log_write *write,
     backlog->counted_bytes = backlog->appended_bytes;
     enqueue(log);
     if (backlog->kind == LOG_QUEUE_WAL) {
-        struct log_stream *stream = log->stream;
-        wal_linger_note_append(&stream->linger, stream->queues[LOG_QUEUE_WAL].running_count > 0,
-                               io_now_ns(stream->loop));
+        wal_linger_note_append(&log->stream->linger, io_now_ns(log->stream->loop));
     }
 }
 

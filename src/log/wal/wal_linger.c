@@ -12,12 +12,8 @@ uint64_t wal_linger_due_ns(const struct wal_linger *linger, uint64_t bytes)
     return bytes < LOG_LINGER_BYTES ? linger->due_ns : 0;
 }
 
-/* A client that awaits each response appends only after the flush, however long that takes. */
-void wal_linger_note_append(struct wal_linger *linger, bool is_flushing, uint64_t now_ns)
+void wal_linger_note_append(struct wal_linger *linger, uint64_t now_ns)
 {
-    if (linger->begin_ns == 0) {
-        linger->begin_ns = is_flushing ? linger->record_ns : now_ns;
-    }
     linger->append_ns = now_ns;
 }
 
@@ -25,7 +21,7 @@ void wal_linger_note_append(struct wal_linger *linger, bool is_flushing, uint64_
 static bool has_waited_in_vain(const struct wal_linger *linger, uint64_t now_ns)
 {
     return linger->due_ns != 0 && now_ns >= linger->due_ns &&
-           now_ns - linger->append_ns > (now_ns - linger->begin_ns) / 2;
+           now_ns - linger->append_ns > (now_ns - linger->record_ns) / 2;
 }
 
 /* The intervals of all shards end together, so that the disk can join their cache flushes. */
@@ -39,7 +35,6 @@ void wal_linger_note_record(struct wal_linger *linger, struct log_disk_costs *co
     log_disk_costs_note_wal_gap(costs, now_ns - linger->record_ns);
     uint64_t interval_ns = now_ns >= linger->suspended_until_ns ? log_linger_ns(costs) : 0;
     linger->record_ns = now_ns;
-    linger->begin_ns = 0;
     linger->due_ns =
         interval_ns == 0 ? 0 : ((now_ns + interval_ns / 2) / interval_ns + 1) * interval_ns;
 }

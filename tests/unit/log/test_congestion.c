@@ -20,14 +20,13 @@
 
 struct load {
     uint64_t shards;
-    uint64_t appends; /* of all shards in a second; 0: each shard's client awaits its response */
+    uint64_t appends; /* of all shards in a second */
     uint64_t bytes;   /* of an append */
 };
 
 struct result {
-    uint64_t syncs;           /* in a second */
-    uint64_t fewest_appends;  /* of a shard in a second */
-    uint64_t lingering_steps; /* with the linger on */
+    uint64_t syncs; /* in a second */
+    uint64_t lingering_ms;
 };
 
 struct shard {
@@ -35,7 +34,6 @@ struct shard {
     uint64_t waiting_bytes;
     struct log_disk_work flush; /* no bytes: none runs */
     uint64_t flush_end_ns;
-    uint64_t appends;
 };
 
 static struct {
@@ -49,13 +47,6 @@ static void begin(uint32_t fixed_threshold_bytes)
 {
     memset(&model, 0, sizeof model);
     model.costs.fixed_threshold_bytes = fixed_threshold_bytes;
-}
-
-static void append(struct shard *shard, uint64_t bytes)
-{
-    shard->waiting_bytes += bytes;
-    shard->appends++;
-    wal_linger_note_append(&shard->linger, shard->flush.bytes > 0, model.now_ns);
 }
 
 /* Returns whether the shard starts a record.  A sync ends a millisecond after its turn. */
@@ -83,28 +74,22 @@ static bool step(struct shard *shard, uint64_t disk_syncs)
 
 static struct result run(struct load load, uint64_t disk_syncs, uint64_t seconds)
 {
-    struct result result = {.fewest_appends = UINT64_MAX};
-    uint64_t sent = 0;
+    uint64_t appends = 0;
+    uint64_t syncs = 0;
+    uint64_t lingering_ns = 0;
     for (uint64_t passed_ns = 0; passed_ns < seconds * SECOND; passed_ns += STEP_NS) {
         model.now_ns += STEP_NS;
-        for (; sent < passed_ns * load.appends / SECOND; sent++) {
-            append(&model.shards[sent % load.shards], load.bytes);
+        for (; appends < passed_ns * load.appends / SECOND; appends++) {
+            struct shard *shard = &model.shards[appends % load.shards];
+            shard->waiting_bytes += load.bytes;
+            wal_linger_note_append(&shard->linger, model.now_ns);
         }
-        for (struct shard *shard = model.shards; shard < model.shards + load.shards; shard++) {
-            if (load.appends == 0 && shard->flush.bytes == 0 && shard->waiting_bytes == 0) {
-                append(shard, load.bytes);
-            }
-            result.syncs += step(shard, disk_syncs);
+        for (uint64_t i = 0; i < load.shards; i++) {
+            syncs += step(&model.shards[i], disk_syncs);
         }
-        result.lingering_steps += log_linger_ns(&model.costs) > 0;
+        lingering_ns += log_linger_ns(&model.costs) > 0 ? STEP_NS : 0;
     }
-    result.syncs /= seconds;
-    for (struct shard *shard = model.shards; shard < model.shards + load.shards; shard++) {
-        uint64_t appends = shard->appends / seconds;
-        result.fewest_appends = appends < result.fewest_appends ? appends : result.fewest_appends;
-        shard->appends = 0;
-    }
-    return result;
+    return (struct result){syncs / seconds, lingering_ns / MS};
 }
 
 /* The records of one interval queue for longer than a slow flush takes. */
@@ -112,79 +97,74 @@ static void test_the_linger_ends_when_the_disk_has_recovered(void **state)
 {
     (void)state;
     for (uint64_t shards = 16; shards <= SHARDS_MAX; shards *= 2) {
-        for (uint64_t slow_seconds = 5; slow_seconds <= 125; slow_seconds *= 25) {
+        for (uint64_t slow_seconds = 5; slow_seconds <= 125; slow_seconds *= 5) {
             const struct load load = {shards, 1330, 7700};
             begin(0);
-            assert_int_equal(run(load, 1500, 2).lingering_steps, 0);
-            assert_int_not_equal(run(load, 1100, slow_seconds).lingering_steps, 0);
-            (void)run(load, 1500, slow_seconds < 60 ? slow_seconds : 61);
-            assert_int_equal(run(load, 1500, 5).lingering_steps, 0);
+            assert_int_equal(run(load, 1500, 2).lingering_ms, 0);
+            assert_int_not_equal(run(load, 1100, slow_seconds).lingering_ms, 0);
+            (void)run(load, 1500, slow_seconds == 5 ? 8 : 61);
+            assert_int_equal(run(load, 1500, 5).lingering_ms, 0);
         }
     }
 }
 
-static void test_many_shards_leave_a_congested_disk_some_of_its_syncs_at_any_load(void **state)
+static void test_a_disk_that_stays_congested_has_one_pause_in_a_minute(void **state)
 {
     (void)state;
     for (uint64_t shards = 16; shards <= SHARDS_MAX; shards *= 2) {
-        for (uint64_t bytes = 100; bytes <= 2500; bytes *= 5) {
-            const struct load load = {shards, 400 * shards, bytes};
-            begin(0);
-            (void)run(load, 1500, 1);
-            (void)run(load, 1500, 15);
-            const struct result result = run(load, 1500, 20);
-            assert_in_range(result.syncs, 900, 1050);
-            assert_in_range(result.lingering_steps * STEP_NS, 18 * SECOND, 20 * SECOND);
-        }
+        const struct load load = {shards, 10000, 1000};
+        begin(0);
+        (void)run(load, 1500, 15);
+        const struct result result = run(load, 1500, 65);
+        assert_in_range(result.syncs, 950, 1050);
+        assert_in_range(result.lingering_ms, 63900, 64000);
     }
 }
 
-static void test_few_small_records_do_not_linger_on_a_congested_disk(void **state)
+/* A client that awaits each response would lose most of its rate beside it. */
+static void test_a_light_load_does_not_linger_and_ends_a_linger(void **state)
 {
     (void)state;
-    const struct load load = {16, 3200, 1000};
+    const struct load light = {16, 3200, 1000};
     begin(0);
-    assert_int_equal(run(load, 900, 10).lingering_steps, 0);
+    assert_int_equal(run(light, 1500, 10).lingering_ms, 0);
+    assert_in_range(run((struct load){16, 10000, 1000}, 1500, 5).lingering_ms, 4000, 5000);
+    assert_in_range(run(light, 1500, 10).lingering_ms, 1, 1000);
     assert_true(log_disk_is_congested(&model.costs));
 }
 
-static void test_clients_that_await_each_response_keep_their_rate_on_a_congested_disk(void **state)
+static void test_a_fixed_threshold_measures_the_congestion_and_delays_no_flush(void **state)
 {
     (void)state;
-    for (uint64_t shards = 16; shards <= SHARDS_MAX; shards += 8) {
-        for (uint64_t disk_syncs = 1100; disk_syncs <= 1900; disk_syncs += 400) {
-            begin(0);
-            const struct result result = run((struct load){shards, 0, 100}, disk_syncs, 25);
-            assert_int_not_equal(result.lingering_steps, 0);
-            assert_in_range(result.fewest_appends * shards, disk_syncs * 9 / 10, disk_syncs);
-        }
+    for (uint32_t fixed_bytes = 0; fixed_bytes <= 32768; fixed_bytes += 32768) {
+        begin(fixed_bytes);
+        model.costs.large_shards = 4;
+        assert_int_equal(run((struct load){16, 10000, 1000}, 1500, 5).lingering_ms > 0,
+                         fixed_bytes == 0);
+        assert_true(log_disk_is_congested_at(&model.costs, model.now_ns));
+        assert_int_equal(log_dividing_shards(&model.costs), fixed_bytes == 0 ? 4 : 1);
     }
 }
 
-static void
-test_the_congestion_is_measured_with_any_threshold_and_ends_on_an_idle_disk(void **state)
+static void test_the_congestion_ends_on_an_idle_disk_but_not_on_one_that_hangs(void **state)
 {
     (void)state;
-    const struct load load = {16, 3200, 100};
-    for (uint32_t fixed_bytes = 0; fixed_bytes <= 32768; fixed_bytes += 32768) {
-        begin(fixed_bytes);
-        assert_int_equal(run(load, 1500, 30).lingering_steps > 0, fixed_bytes == 0);
-        assert_true(log_disk_is_congested_at(&model.costs, model.now_ns + 100 * SECOND));
-        (void)run((struct load){16, 1, 100}, 1500, 1); /* the flushes end */
-        assert_true(log_disk_is_congested_at(&model.costs, model.now_ns + 50 * SECOND));
-        assert_false(log_disk_is_congested_at(&model.costs, model.now_ns + 61 * SECOND));
-    }
+    begin(0);
+    (void)run((struct load){16, 3200, 100}, 1500, 30);
+    assert_true(log_disk_is_congested_at(&model.costs, model.now_ns + 100 * SECOND));
+    (void)run((struct load){.shards = 16}, 1500, 1);
+    assert_true(log_disk_is_congested_at(&model.costs, model.now_ns + 50 * SECOND));
+    assert_false(log_disk_is_congested_at(&model.costs, model.now_ns + 61 * SECOND));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_linger_ends_when_the_disk_has_recovered),
-        cmocka_unit_test(test_many_shards_leave_a_congested_disk_some_of_its_syncs_at_any_load),
-        cmocka_unit_test(test_few_small_records_do_not_linger_on_a_congested_disk),
-        cmocka_unit_test(test_clients_that_await_each_response_keep_their_rate_on_a_congested_disk),
-        cmocka_unit_test(
-            test_the_congestion_is_measured_with_any_threshold_and_ends_on_an_idle_disk),
+        cmocka_unit_test(test_a_disk_that_stays_congested_has_one_pause_in_a_minute),
+        cmocka_unit_test(test_a_light_load_does_not_linger_and_ends_a_linger),
+        cmocka_unit_test(test_a_fixed_threshold_measures_the_congestion_and_delays_no_flush),
+        cmocka_unit_test(test_the_congestion_ends_on_an_idle_disk_but_not_on_one_that_hangs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -129,18 +129,14 @@ static int count_waiting(int count, size_t bytes)
     return waiting;
 }
 
-/* test_congestion.c shows when a disk gets the linger. */
-static void turn_linger_on(void)
-{
-    shard.stream->costs->linger_windows_left = 100;
-}
-
-static void test_appends_linger_until_they_fill_a_record_and_votes_never(void **state)
+static void test_only_many_appends_to_a_congested_disk_linger(void **state)
 {
     (void)state;
     begin(LOGS);
-    assert_int_equal(count_waiting(2000, MEDIUM), 0);
-    turn_linger_on();
+    assert_int_equal(count_waiting(500, MEDIUM), 0);
+    (void)count_waiting(1000, SMALL);
+    shard.stream->costs->congestion = 2 * LOG_CONGESTION_LASTING;
+    assert_int_equal(count_waiting(500, SMALL), 0);
     (void)count_waiting(600, MEDIUM);
     assert_int_equal(count_waiting(54, MEDIUM), 45); /* the others fill a record */
     elect();
@@ -153,7 +149,7 @@ static void test_a_client_that_waits_for_each_response_ends_the_lingering(void *
 {
     (void)state;
     begin(LOGS);
-    turn_linger_on();
+    shard.stream->costs->congestion = 2 * LOG_CONGESTION_LASTING;
     int waited_ms = 0;
     for (size_t i = 0; i < 2000; i++) {
         pass_ms(1);
@@ -190,7 +186,7 @@ int main(void)
         cmocka_unit_test(test_a_cut_that_waits_for_the_write_back_holds_up_no_other_log),
         cmocka_unit_test(test_a_busy_log_writes_also_its_small_flushes_once),
         cmocka_unit_test(test_only_large_writes_wait_for_their_period),
-        cmocka_unit_test(test_appends_linger_until_they_fill_a_record_and_votes_never),
+        cmocka_unit_test(test_only_many_appends_to_a_congested_disk_linger),
         cmocka_unit_test(test_a_client_that_waits_for_each_response_ends_the_lingering),
         cmocka_unit_test(test_busy_logs_do_not_hide_a_deferred_write_that_hangs),
     };

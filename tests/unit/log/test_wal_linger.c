@@ -39,7 +39,7 @@ static bool step(struct shard *shard, const struct clients *clients, struct log_
     if (ms % (clients->pause_ms + 1) == 0 &&
         !(clients->await_responses && shard->waiting_bytes > 0)) {
         shard->waiting_bytes += clients->bytes;
-        wal_linger_note_append(&shard->linger, false, ms * MS);
+        wal_linger_note_append(&shard->linger, ms * MS);
     }
     const struct log_disk_work work = {
         .is_wal = true, .bytes = shard->waiting_bytes, .duration_ns = MS / 2};
@@ -54,7 +54,7 @@ static bool step(struct shard *shard, const struct clients *clients, struct log_
 }
 
 /* Returns the counts of the last second.  The shards begin one after the other. */
-static struct result run(bool is_congested, struct clients first, struct clients second)
+static struct result run(uint32_t congestion, struct clients first, struct clients second)
 {
     struct log_disk_costs costs = {0};
     struct shard shards[SHARDS_MAX] = {0};
@@ -66,7 +66,7 @@ static struct result run(bool is_congested, struct clients first, struct clients
         bool has_record = false;
         for (uint64_t i = 0; i < first.shards + second.shards && i < ms; i++) {
             bool is_second = i >= first.shards;
-            costs.linger_windows_left = is_congested ? 3 : 0;
+            costs.congestion = congestion;
             if (step(&shards[i], is_second ? &second : &first, &costs, ms)) {
                 result.records[is_second]++;
                 has_record = true;
@@ -78,7 +78,7 @@ static struct result run(bool is_congested, struct clients first, struct clients
 }
 
 static const struct clients nobody;
-static const bool congested = true;
+static const uint32_t congested = 2 * LOG_CONGESTION_LASTING;
 
 static struct clients even(uint64_t shards, uint64_t bytes_per_ms)
 {
@@ -112,11 +112,12 @@ static void test_the_shards_write_at_the_same_moments(void **state)
     assert_in_range(run(congested, even(16, 20000), nobody).moments, 62, 63);
 }
 
-static void test_no_record_waits_without_congestion(void **state)
+static void test_no_record_waits_without_congestion_or_a_heavy_load(void **state)
 {
     (void)state;
     for (uint64_t shards = 1; shards <= SHARDS_MAX; shards++) {
-        assert_int_equal(run(!congested, even(shards, 20000), nobody).records[0], 1000 * shards);
+        assert_int_equal(run(0, even(shards, 20000), nobody).records[0], 1000 * shards);
+        assert_int_equal(run(congested, even(shards, 7000), nobody).records[0], 1000 * shards);
     }
 }
 
@@ -149,7 +150,7 @@ int main(void)
         cmocka_unit_test(test_up_to_32_shards_take_about_a_sync_in_a_millisecond),
         cmocka_unit_test(test_shards_with_a_small_part_of_the_load_linger_too),
         cmocka_unit_test(test_the_shards_write_at_the_same_moments),
-        cmocka_unit_test(test_no_record_waits_without_congestion),
+        cmocka_unit_test(test_no_record_waits_without_congestion_or_a_heavy_load),
         cmocka_unit_test(test_rare_appends_neither_wait_nor_prolong_the_linger),
         cmocka_unit_test(test_clients_that_await_each_response_end_the_linger_of_their_shards),
     };
