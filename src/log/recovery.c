@@ -180,11 +180,12 @@ static int save_control_log(struct recovery *recovery, const struct buf *content
 /* Writes a part of a file again, with the bytes that the page cache shows. */
 static int write_again(struct io_file *file, uint64_t position, uint64_t end)
 {
-    require(position <= end);
-    uint8_t *bytes = memory_allocate(SAVE_BYTES);
+    require(position < end);
+    size_t capacity = end - position < SAVE_BYTES ? (size_t)(end - position) : SAVE_BYTES;
+    uint8_t *bytes = memory_allocate(capacity);
     int result = 0;
     while (result == 0 && position < end) {
-        size_t length = end - position < SAVE_BYTES ? (size_t)(end - position) : SAVE_BYTES;
+        size_t length = end - position < capacity ? (size_t)(end - position) : capacity;
         size_t done = 0;
         result = io_file_read(file, position, bytes, length, &done);
         if (result == 0) {

@@ -56,9 +56,10 @@ static int fill(struct log_window *window, uint64_t position, size_t length)
 {
     uint64_t from = round_down(position);
     size_t wanted = round_up(position + length - from);
-    make_room(window, wanted > WINDOW_BYTES ? wanted : WINDOW_BYTES);
-    ensure(window->capacity >= wanted);
     size_t left = round_up(window->file_size - from);
+    size_t usual = left < WINDOW_BYTES ? left : WINDOW_BYTES;
+    make_room(window, wanted > usual ? wanted : usual);
+    ensure(window->capacity >= wanted);
     size_t count = left < window->capacity ? left : window->capacity;
     size_t done = 0;
     window->length = 0;
