@@ -21,7 +21,9 @@ broker_sim = executable('broker_sim',
   include_directories: cluster_sim_include,
   dependencies: [sim_world_dependency, admin_dependency])
 # A higher priority starts a long test early.  Under sanitizers, the suite many_seeds runs only in .ci/full.
-test('broker_sim', broker_sim, args: ['--seed', '1', '--seeds', '100'], suite: 'sim', timeout: 300, priority: 1)
+test('broker_sim', broker_sim, args: ['--seed', '1', '--seeds', '40'], suite: 'sim', timeout: 300, priority: 1)
+test('broker_sim_more_seeds', broker_sim, args: ['--seed', '41', '--seeds', '60'], suite: ['sim', 'many_seeds'],
+  timeout: 300)
 test('broker_sim_pipeline', broker_sim, args: ['--seed', '40000000', '--seeds', '16'], suite: 'sim', timeout: 300,
   priority: 1)
 test('broker_sim_producers', broker_sim, args: ['--with', 'overload,expiry', '--seed', '1', '--seeds', '8'],
@@ -36,8 +38,8 @@ test('broker_sim_backups', broker_sim, args: ['--with', 'backup', '--seed', '100
   suite: ['sim', 'many_seeds'], timeout: 300)
 test('broker_sim_copies', broker_sim, args: ['--with', 'clone,coldcopy,exchange,archiveloss', '--seed', '1', '--seeds', '12'],
   suite: ['sim', 'many_seeds'], timeout: 300)
-test('broker_sim_lasting', broker_sim, args: ['--with', 'lasting', '--seed', '0', '--seeds', '24'], suite: 'sim', timeout: 300,
-  priority: 1)
+test('broker_sim_lasting', broker_sim, args: ['--with', 'lasting', '--seed', '0', '--seeds', '24'],
+  suite: ['sim', 'many_seeds'], timeout: 300, priority: 1)
 test('broker_sim_sweep', broker_sim, args: ['--with', 'sweep', '--seed', '0', '--seeds', '1000'],
   suite: ['sim', 'many_seeds'], timeout: 300, priority: 1)
 test('broker_sim_recycling', broker_sim, args: ['--with', 'recycle', '--seed', '60000000', '--seeds', '20'], suite: 'sim', timeout: 300)
