@@ -17,8 +17,8 @@
 #define CONGESTION_MAX (LOG_CONGESTION_LASTING + 120)
 #define LINGER_NS_MIN (6 * NS_PER_MS)
 #define LINGER_NS_MAX (32 * NS_PER_MS)
-#define LINGER_PHASES 120
-#define LINGER_JUDGING_PHASE 20
+#define FIRST_PAUSE_NS (10000 * NS_PER_MS)
+#define BETWEEN_PAUSES_NS (59000 * NS_PER_MS)
 #define BYTES_PER_MS_MIN 50000 /* a lower rate shows a light load, and not the bandwidth */
 #define BYTES_PER_MS_FIRST (1u << 20)
 /* Steps of one window.  A trial of the bandwidth writes all bytes twice, so it is rare. */
@@ -29,6 +29,7 @@
 
 struct window {
     uint64_t sums[LOG_DISK_SUMS];
+    uint64_t begin_ns;
     uint64_t length_ns;
     uint64_t bytes; /* with second copies */
     uint64_t syncs;
@@ -153,18 +154,29 @@ static uint32_t counted_down(uint32_t windows, uint64_t passed_ns)
     return windows - (uint32_t)smaller(windows, passed_ns / WINDOW_NS);
 }
 
-static uint32_t next_congestion(uint32_t congestion, const struct window *window)
+/* The linger can hide the congestion as well as cause it, so only a pause ends both. */
+static uint32_t next_congestion(const struct log_disk_costs *costs, const struct window *window)
 {
-    return is_busy_and_congested(window)
-               ? (uint32_t)smaller(congestion + CONGESTION_STEP, CONGESTION_MAX)
-               : counted_down(congestion, window->length_ns);
+    uint32_t congestion = atomic_load(&costs->congestion);
+    if (is_busy_and_congested(window)) {
+        return (uint32_t)smaller(congestion + CONGESTION_STEP, CONGESTION_MAX);
+    }
+    /* The first term carries the fraction of a window that the last count left over. */
+    congestion = counted_down(congestion, window->begin_ns % WINDOW_NS + window->length_ns);
+    if (atomic_load(&costs->pause) == LOG_PAUSE_JUDGING) {
+        return (uint32_t)smaller(congestion, LOG_CONGESTION_LASTING - 1);
+    }
+    bool is_lingering = log_disk_is_congested(costs) && atomic_load(&costs->linger_ns) > 0 &&
+                        next_linger(window) > 0;
+    return is_lingering ? (uint32_t)larger(congestion, LOG_CONGESTION_LASTING) : congestion;
 }
 
 /* A write-back can span two windows, so the second one gets what exceeds the first one's records.
  */
-static struct window take_window(struct log_disk_costs *costs, uint64_t length_ns)
+static struct window take_window(struct log_disk_costs *costs, uint64_t begin_ns,
+                                 uint64_t length_ns)
 {
-    struct window window = {.length_ns = length_ns};
+    struct window window = {.begin_ns = begin_ns, .length_ns = length_ns};
     uint64_t *sums = window.sums;
     for (int sum = 0; sum < LOG_DISK_SUMS; sum++) {
         sums[sum] = atomic_exchange(&costs->sums[sum], 0);
@@ -196,23 +208,29 @@ static void adapt_flushes(struct log_disk_costs *costs, const struct window *win
  * pauses for two windows: in the first the queue drains, and the second judges the disk. */
 static void adapt_linger(struct log_disk_costs *costs, const struct window *window)
 {
-    uint32_t phase = atomic_load(&costs->linger_phase);
-    if (phase == LINGER_JUDGING_PHASE && !is_busy_and_congested(window)) {
-        atomic_store(&costs->congestion, (uint32_t)smaller(atomic_load(&costs->congestion),
-                                                           LOG_CONGESTION_LASTING - 1));
-    }
+    uint64_t now_ns = window->begin_ns + window->length_ns;
     uint64_t linger_ns = next_linger(window);
-    phase = log_disk_is_congested(costs) ? (phase + (linger_ns > 0)) % LINGER_PHASES : 0;
-    bool is_paused = phase == LINGER_JUDGING_PHASE - 1 || phase == LINGER_JUDGING_PHASE;
-    atomic_store(&costs->linger_phase, phase);
-    atomic_store(&costs->linger_ns, is_paused ? 0 : (uint32_t)linger_ns);
+    enum log_linger_pause pause = atomic_load(&costs->pause);
+    if (!log_disk_is_congested(costs)) {
+        pause = LOG_PAUSE_NONE;
+        atomic_store(&costs->pause_due_ns, now_ns + FIRST_PAUSE_NS);
+    } else if (pause == LOG_PAUSE_JUDGING) {
+        pause = LOG_PAUSE_NONE;
+        atomic_store(&costs->pause_due_ns, now_ns + BETWEEN_PAUSES_NS);
+    } else if (pause == LOG_PAUSE_DRAINING) {
+        pause = LOG_PAUSE_JUDGING;
+    } else if (linger_ns > 0 && now_ns >= atomic_load(&costs->pause_due_ns)) {
+        pause = LOG_PAUSE_DRAINING;
+    }
+    atomic_store(&costs->pause, pause);
+    atomic_store(&costs->linger_ns, (uint32_t)linger_ns);
 }
 
-static void end_window(struct log_disk_costs *costs, uint64_t length_ns)
+static void end_window(struct log_disk_costs *costs, uint64_t begin_ns, uint64_t length_ns)
 {
-    const struct window window = take_window(costs, length_ns);
+    const struct window window = take_window(costs, begin_ns, length_ns);
     atomic_fetch_add(&costs->shortest_ns, atomic_load(&costs->shortest_ns) / SHORTEST_STEP_DIVISOR);
-    atomic_store(&costs->congestion, next_congestion(atomic_load(&costs->congestion), &window));
+    atomic_store(&costs->congestion, next_congestion(costs, &window));
     if (costs->fixed_threshold_bytes == 0) {
         adapt_flushes(costs, &window);
         adapt_linger(costs, &window);
@@ -253,15 +271,16 @@ void log_disk_costs_end_flush(struct log_disk_costs *costs, struct log_disk_work
     uint64_t begin_ns = atomic_load(&costs->window_ns);
     if (now_ns >= begin_ns + WINDOW_NS &&
         atomic_compare_exchange_strong(&costs->window_ns, &begin_ns, now_ns)) {
-        end_window(costs, now_ns - begin_ns);
+        end_window(costs, begin_ns, now_ns - begin_ns);
     }
 }
 
 bool log_disk_is_congested_at(const struct log_disk_costs *costs, uint64_t now_ns)
 {
-    uint64_t idle_ns = atomic_load(&costs->running) > 0
-                           ? 0
-                           : now_ns - smaller(atomic_load(&costs->idle_since_ns), now_ns);
+    uint64_t idle_ns = atomic_load(&costs->sums[LOG_DISK_IDLE_NS]);
+    if (atomic_load(&costs->running) == 0) {
+        idle_ns += now_ns - smaller(atomic_load(&costs->idle_since_ns), now_ns);
+    }
     return counted_down(atomic_load(&costs->congestion), idle_ns) >= LOG_CONGESTION_LASTING;
 }
 

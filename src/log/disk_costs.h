@@ -42,6 +42,9 @@ enum log_disk_sum {
     LOG_DISK_SUMS,
 };
 
+/* A pause of the linger has two windows. */
+enum log_linger_pause { LOG_PAUSE_NONE, LOG_PAUSE_DRAINING, LOG_PAUSE_JUDGING };
+
 /* Zeroed: nothing is measured yet. */
 struct log_disk_costs {
     uint32_t fixed_threshold_bytes; /* set before the first flush; 0: the settings are measured */
@@ -57,7 +60,8 @@ struct log_disk_costs {
     _Atomic uint32_t threshold_bytes;
     _Atomic uint32_t period_ns;
     _Atomic uint32_t linger_ns;
-    _Atomic uint32_t linger_phase; /* counts the windows of a linger, in a cycle */
+    _Atomic enum log_linger_pause pause;
+    _Atomic uint64_t pause_due_ns;
 };
 
 void log_disk_costs_begin_flush(struct log_disk_costs *costs, uint64_t now_ns);
@@ -79,13 +83,14 @@ static inline uint32_t log_wal_threshold(const struct log_disk_costs *costs)
     return bytes != 0 ? bytes : LOG_WAL_THRESHOLD_DEFAULT;
 }
 
-/* Returns whether the disk has been congested for seconds within the last minute. */
+/* Returns whether the disk counts as congested: after two seconds of congestion, and for up to a
+ * minute after its end. */
 static inline bool log_disk_is_congested(const struct log_disk_costs *costs)
 {
     return atomic_load_explicit(&costs->congestion, memory_order_relaxed) >= LOG_CONGESTION_LASTING;
 }
 
-/* Also counts the idle time since the last flush, in which no window has ended. */
+/* Also counts the idle time of the window that has not ended yet. */
 bool log_disk_is_congested_at(const struct log_disk_costs *costs, uint64_t now_ns);
 
 /* Returns the number of shards that divide the large flushes among them. */
@@ -99,7 +104,8 @@ static inline uint32_t log_dividing_shards(const struct log_disk_costs *costs)
 /* Returns the interval at which WAL records that are not full start; 0: they start at once. */
 static inline uint32_t log_linger_ns(const struct log_disk_costs *costs)
 {
-    return log_disk_is_congested(costs)
+    return log_disk_is_congested(costs) &&
+                   atomic_load_explicit(&costs->pause, memory_order_relaxed) == LOG_PAUSE_NONE
                ? atomic_load_explicit(&costs->linger_ns, memory_order_relaxed)
                : 0;
 }

@@ -474,7 +474,7 @@ static const struct metric_row rows[] = {
     COMPUTED(WAL_THRESHOLD, "", "gauge",
              "Size up to which an append goes through the write-ahead stream."),
     COMPUTED(DISK_CONGESTED, "", "gauge",
-             "1 if flushes have queued in the disk for seconds within the last minute."),
+             "1 after flushes have queued in the disk for seconds, and for up to a minute longer."),
     COMPUTED(STAGE_SECONDS, "stage=\"...\"", "histogram",
              "Time of an acknowledged batch in its leader, by stage: queue, write, flush and "
              "replication."),

@@ -16,6 +16,7 @@
 #define MS 1000000ull
 #define SECOND 1000000000ull
 #define STEP_NS (200 * US)
+#define SLICE_NS (100 * MS)
 #define SHARDS_MAX 32
 
 struct load {
@@ -41,12 +42,28 @@ static struct {
     struct shard shards[SHARDS_MAX];
     uint64_t now_ns;
     uint64_t disk_free_ns;
+    uint64_t slice_syncs_max; /* the cap of a volume; 0: none */
+    uint64_t slice;
+    uint64_t slice_syncs;
 } model;
 
 static void begin(uint32_t fixed_threshold_bytes)
 {
     memset(&model, 0, sizeof model);
     model.costs.fixed_threshold_bytes = fixed_threshold_bytes;
+}
+
+/* A capped volume holds a sync back until the next slice of time. */
+static void apply_cap(void)
+{
+    if (model.disk_free_ns / SLICE_NS > model.slice) {
+        model.slice = model.disk_free_ns / SLICE_NS;
+        model.slice_syncs = 0;
+    }
+    if (model.slice_syncs_max > 0 && ++model.slice_syncs > model.slice_syncs_max) {
+        model.disk_free_ns = ++model.slice * SLICE_NS;
+        model.slice_syncs = 1;
+    }
 }
 
 /* Returns whether the shard starts a record.  A sync ends a millisecond after its turn. */
@@ -63,6 +80,7 @@ static bool step(struct shard *shard, uint64_t disk_syncs)
     wal_linger_note_record(&shard->linger, &model.costs, model.now_ns);
     log_disk_costs_begin_flush(&model.costs, model.now_ns);
     model.disk_free_ns = model.disk_free_ns > model.now_ns ? model.disk_free_ns : model.now_ns;
+    apply_cap();
     model.disk_free_ns += SECOND / disk_syncs;
     shard->flush_end_ns = model.disk_free_ns + MS;
     shard->flush = (struct log_disk_work){.is_wal = true,
@@ -108,6 +126,47 @@ static void test_the_linger_ends_when_the_disk_has_recovered(void **state)
     }
 }
 
+static void test_the_linger_ends_as_soon_under_a_load_in_bursts(void **state)
+{
+    (void)state;
+    const struct load burst = {16, 1330, 7700};
+    for (uint64_t appends_between = 0; appends_between <= 100; appends_between += 100) {
+        begin(0);
+        (void)run(burst, 1500, 2);
+        (void)run(burst, 1100, 14);
+        for (uint64_t seconds = 0; seconds < 150; seconds += 25) {
+            assert_int_equal(run(burst, 1500, 10).lingering_ms > 0, seconds < 60);
+            (void)run((struct load){16, appends_between, 7700}, 1500, 15);
+        }
+    }
+}
+
+static void test_the_linger_has_its_whole_interval_after_a_pause(void **state)
+{
+    (void)state;
+    for (uint64_t shards = 16; shards <= SHARDS_MAX; shards *= 2) {
+        const struct load load = {shards, 10000, 1000};
+        begin(0);
+        (void)run(load, 1500, 13);
+        assert_true(model.costs.pause_due_ns > 60 * SECOND);
+        assert_int_equal(log_linger_ns(&model.costs), shards * MS);
+    }
+}
+
+/* One shard's linger stays below the cap, so no flush is slow while it lasts. */
+static void test_a_linger_that_removes_the_congestion_lasts_as_long_as_the_cap(void **state)
+{
+    (void)state;
+    const struct load load = {1, 10000, 1000};
+    begin(0);
+    model.slice_syncs_max = 40;
+    (void)run(load, 10000, 15);
+    assert_in_range(run(load, 10000, 65).lingering_ms, 63800, 64000);
+    model.slice_syncs_max = 0;
+    (void)run(load, 10000, 61);
+    assert_int_equal(run(load, 10000, 5).lingering_ms, 0);
+}
+
 static void test_a_disk_that_stays_congested_has_one_pause_in_a_minute(void **state)
 {
     (void)state;
@@ -127,7 +186,7 @@ static void test_a_light_load_does_not_linger_and_ends_a_linger(void **state)
     (void)state;
     const struct load light = {16, 3200, 1000};
     begin(0);
-    assert_int_equal(run(light, 1500, 10).lingering_ms, 0);
+    assert_int_equal(run(light, 1500, 4).lingering_ms, 0);
     assert_in_range(run((struct load){16, 10000, 1000}, 1500, 5).lingering_ms, 4000, 5000);
     assert_in_range(run(light, 1500, 10).lingering_ms, 1, 1000);
     assert_true(log_disk_is_congested(&model.costs));
@@ -155,16 +214,37 @@ static void test_the_congestion_ends_on_an_idle_disk_but_not_on_one_that_hangs(v
     (void)run((struct load){.shards = 16}, 1500, 1);
     assert_true(log_disk_is_congested_at(&model.costs, model.now_ns + 50 * SECOND));
     assert_false(log_disk_is_congested_at(&model.costs, model.now_ns + 61 * SECOND));
+    log_disk_costs_begin_flush(&model.costs, model.now_ns + 61 * SECOND);
+    assert_false(log_disk_is_congested_at(&model.costs, model.now_ns + 62 * SECOND));
+}
+
+static void test_the_congestion_ends_in_a_minute_under_rare_flushes(void **state)
+{
+    (void)state;
+    begin(0);
+    (void)run((struct load){16, 3200, 100}, 1500, 30);
+    (void)run((struct load){.shards = 16}, 1500, 1);
+    for (uint64_t passed_ns = 0; passed_ns < 61 * SECOND; passed_ns += 950 * MS) {
+        log_disk_costs_begin_flush(&model.costs, model.now_ns + passed_ns);
+        log_disk_costs_end_flush(&model.costs,
+                                 (struct log_disk_work){.bytes = 1, .duration_ns = MS},
+                                 model.now_ns + passed_ns + MS);
+    }
+    assert_false(log_disk_is_congested(&model.costs));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_linger_ends_when_the_disk_has_recovered),
+        cmocka_unit_test(test_the_linger_ends_as_soon_under_a_load_in_bursts),
+        cmocka_unit_test(test_the_linger_has_its_whole_interval_after_a_pause),
+        cmocka_unit_test(test_a_linger_that_removes_the_congestion_lasts_as_long_as_the_cap),
         cmocka_unit_test(test_a_disk_that_stays_congested_has_one_pause_in_a_minute),
         cmocka_unit_test(test_a_light_load_does_not_linger_and_ends_a_linger),
         cmocka_unit_test(test_a_fixed_threshold_measures_the_congestion_and_delays_no_flush),
         cmocka_unit_test(test_the_congestion_ends_on_an_idle_disk_but_not_on_one_that_hangs),
+        cmocka_unit_test(test_the_congestion_ends_in_a_minute_under_rare_flushes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
