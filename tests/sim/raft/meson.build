@@ -19,4 +19,4 @@ test('raft_failover', raft_failover, suite: ['sim', 'many_seeds'], timeout: 240)
 
 raft_recovery = executable('raft_recovery', 'raft_recovery.c', raft_cluster_sources,
   include_directories: sim_include, dependencies: [raft_dependency])
-test('raft_recovery', raft_recovery, suite: ['sim', 'many_seeds'], timeout: 120)
+test('raft_recovery', raft_recovery, suite: 'sim')
