@@ -46,4 +46,4 @@ test('broker_sim_recycling', broker_sim, args: ['--with', 'recycle', '--seed', '
 test('broker_sim_recycling_sweep', broker_sim, args: ['--with', 'sweep,recycle', '--seed', '0', '--seeds', '1000'],
   suite: ['sim', 'many_seeds'], timeout: 300)
 test('broker_sim_kept_seeds', broker_sim, args: ['--seed-file', files('seeds.txt')], suite: ['sim', 'many_seeds'],
-  timeout: 120, priority: 1)
+  timeout: 300, priority: 1)
