@@ -34,6 +34,17 @@ def test_clusters_of_one_name_have_ids_of_their_own(make_cluster):
     assert Client(clusters[0].brokers[1].kafka_port).ask("metadata", 12)["cluster_id"] == told[0]
 
 
+def test_a_broker_without_metadata_reports_no_cluster_id(make_cluster):
+    """The id that brokers derive from cluster_name would look like that of another cluster."""
+    cluster = make_cluster(size=3)
+    broker = cluster.brokers[1]
+    broker.start()
+    wait_for(lambda: broker.log_has("starts: clients at"), "the listeners")
+    shown = wait_for(lambda: cluster.tool("cluster", "status", check=False).stdout, "the admin port")
+    assert shown.splitlines()[0].endswith(" (unknown)")
+    assert broker.status("/v1/cluster")["cluster_id"] == ""
+
+
 def test_a_topic_can_be_created_in_the_first_moment(make_cluster):
     cluster = make_cluster(size=3)
     for broker in cluster.brokers.values():

@@ -93,11 +93,14 @@ char *status_cluster(struct broker *broker)
         add_profile(row, &report->brokers[i].profile);
         json_array_append_new(brokers, row);
     }
-    char cluster_id[UUID_TEXT_LENGTH + 1];
+    char cluster_id[UUID_TEXT_LENGTH + 1] = "";
+    if (report->broker_count > 0) { /* the first registration brings the id */
+        uuid_format(&report->cluster_id, cluster_id);
+    }
     json_t *document = json_pack(
         "{ss ss sI sI so sI sI sI}", "cluster", shard->config->cluster_name, "cluster_id",
-        uuid_format(&report->cluster_id, cluster_id), "broker", (json_int_t)shard->broker_id,
-        "controller", (json_int_t)report->controller_leader, "brokers", brokers, "topics",
+        cluster_id, "broker", (json_int_t)shard->broker_id, "controller",
+        (json_int_t)report->controller_leader, "brokers", brokers, "topics",
         (json_int_t)report->topic_count, "partitions", (json_int_t)report->partition_count,
         "leaderless_partitions", (json_int_t)report->leaderless_partition_count);
     json_object_set_new(document, "feature_level", json_integer(report->feature_level));

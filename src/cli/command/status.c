@@ -187,7 +187,7 @@ static void print_problems(const struct tool_options *options)
 static void print_cluster(const struct tool_options *options, const json_t *cluster)
 {
     printf("cluster %s (%s)\ncontroller leader: ", member_text(cluster, "cluster"),
-           member_text(cluster, "cluster_id"));
+           member_is(cluster, "cluster_id", "") ? "unknown" : member_text(cluster, "cluster_id"));
     if (member_or_zero(cluster, "controller") == 0) {
         printf("none\n");
     } else {
