@@ -123,7 +123,8 @@ const char *console_refuses_messages(const struct broker_config *config,
         return NULL;
     }
     if (sender->kind == SENDER_LISTED_TOKEN) {
-        return "A token of admin_tokens_file may not read messages. Log in as a user.";
+        return "A token of admin_tokens_file may not read messages, configs, access rules, schemas "
+               "or transactions. Log in as a user.";
     }
     if (client_login_is_demanded(config)) {
         return "Clients must log in, so messages need a login too. Give the admin listener sasl or "
