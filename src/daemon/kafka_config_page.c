@@ -14,28 +14,37 @@
 
 #define LINE_WIDTH 120
 
+static void print_code_cell(FILE *out, const char *text)
+{
+    if (text[0] != '\0') {
+        fprintf(out, " `%s`", text);
+    }
+    fputs(" |", out);
+}
+
 static void print_topic_rows(FILE *out)
 {
     fprintf(out, "| topic config | broker config | default | meaning |\n|---|---|---|---|\n");
     for (size_t i = 0; i < topic_config_row_count(); i++) {
         const struct topic_config_row *row = topic_config_row(i);
         if (row->honoured) {
-            fprintf(out, "| `%s` | `%s` | `%s` | %s |\n", row->name, row->broker_name,
-                    row->default_text, row->text);
+            fprintf(out, "| `%s` |", row->name);
+            print_code_cell(out, row->broker_name);
+            print_code_cell(out, row->default_text);
+            fprintf(out, " %s |\n", row->text);
         }
     }
 }
 
+/* Prints only what the page of the config file does not say. */
 static void print_keys(FILE *out)
 {
     fprintf(out, "| broker config | key of the config file | a change takes effect |\n"
                  "|---|---|---|\n");
     for (size_t i = 0; i < config_row_count(); i++) {
         const struct config_row *row = config_row_at(i);
-        if (row->kafka_name[0] != '\0') {
-            bool is_dynamic = dynamic_config_find(row->kafka_name, strlen(row->kafka_name)) != NULL;
-            fprintf(out, "| `%s` | `%s` | %s |\n", row->kafka_name, row->name,
-                    is_dynamic ? "while brokers run" : "after a restart");
+        if (dynamic_config_find(row->kafka_name, strlen(row->kafka_name)) != NULL) {
+            fprintf(out, "| `%s` | `%s` | while brokers run |\n", row->kafka_name, row->name);
         }
     }
     for (size_t i = 0; i < kafka_config_row_count(); i++) {
@@ -74,7 +83,11 @@ static void print_names_with_reason(FILE *out, enum kafka_config_reason reason)
         if (width == 0) {
             fprintf(out, "\n**%s**\n", kafka_config_text(row));
         }
-        print_name(out, row->name, &width);
+        char name_and_value[LINE_WIDTH];
+        bool shows_value = reason == KAFKA_CONFIG_FIXED;
+        snprintf(name_and_value, sizeof name_and_value, "%s%s%s", row->name, shows_value ? "=" : "",
+                 shows_value ? row->default_text : "");
+        print_name(out, name_and_value, &width);
     }
     fputs(width > 0 ? "\n" : "", out);
 }
@@ -98,7 +111,7 @@ void kafka_config_page_print(FILE *out)
 {
     fprintf(out,
             "# Kafka's configs\n\n"
-            "This page lists Kafka's topic and broker configs, and what each does in Flotilla. "
+            "This page says what Kafka's topic and broker configs do in Flotilla. "
             "DescribeConfigs returns all of them.\nThe keys of the config file are in "
             "[Configuration](CONFIG.md). `flotillad --help-kafka-markdown` prints this page.\n\n"
             "## Topic configs\n\n"
@@ -109,7 +122,9 @@ void kafka_config_page_print(FILE *out)
     print_topic_rows(out);
     fprintf(out, "\n## Broker configs\n\n"
                  "The broker configs of the table above can change while brokers run, too. "
-                 "[Configuration](CONFIG.md) explains each key.\n\n");
+                 "The column \"Kafka's name\" of [Configuration](CONFIG.md)\nlists the broker "
+                 "configs that are keys of the config file, and change with a restart. These "
+                 "change sooner, or are further names of a key:\n\n");
     print_keys(out);
     print_names_with_reason(out, KAFKA_CONFIG_DERIVED);
     fprintf(out, "\n## Configs without effect\n\n"

@@ -72,8 +72,8 @@ void topic_rules_page_print(FILE *out)
           "`flotillad --help-rules-markdown` prints this page from the tables by which brokers "
           "decide.\n\n"
           "## Features that go together\n\n"
-          "A feature has no effect while the topic has another to which the feature's row "
-          "yields.\n\n",
+          "The broker refuses a pair of features with \"no\". If a topic has both anyway, "
+          "\"yields\" says that the feature of the row\nhas no effect.\n\n",
           out);
     print_table(out, features, TOPIC_FEATURES, features, TOPIC_FEATURES, feature_cell);
     fputs("\nUntil its promotion, a mirror topic takes no producers, forwards no delayed messages, "

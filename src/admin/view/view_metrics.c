@@ -149,8 +149,8 @@ static const struct view_metric {
     [MEMBERS] = {OF_READINGS, "flotilla_consumer_group_members", "gauge",
                  "Members of the whole group."},
     [QUEUE_WAITING] = {OF_READINGS, "flotilla_queue_waiting_records", "gauge",
-                       "Unfinished jobs that no worker holds. The share group's coordinator tells "
-                       "the metrics of a queue, and no sum of which a part is unknown."},
+                       "Unfinished jobs that no worker holds. The group's coordinator reports a "
+                       "queue's metrics, and omits a sum while a partition's figure is missing."},
     [QUEUE_HELD] = {OF_READINGS, "flotilla_queue_held_records", "gauge", "Jobs that workers hold."},
     [QUEUE_RETRYING] = {OF_READINGS, "flotilla_queue_retrying_records", "gauge",
                         "Waiting jobs that have had an attempt, and will get another."},

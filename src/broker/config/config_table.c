@@ -177,8 +177,8 @@ static const struct config_row rows[] = {
     UINT("memory_budget_bytes", memory_budget_bytes, "0", 0, 1099511627776, "",
          "Memory for requests, unflushed and unsent records, producers and caches together, at "
          "least 64 MiB. Each has a fixed part, which also caps its own key. 0: three quarters of "
-         "the control group's limit, and at most half of the machine's memory; the keys of "
-         "requests and the archive then keep values other than their defaults."),
+         "the control group's limit, and at most half of the machine's memory. This default does "
+         "not cap a key for requests or the archive that you have changed."),
     UINT("producers_bytes_max", producers_bytes_max, "268435456", 65536, 1099511627776, "",
          "Memory for idempotent producers, about 300 bytes for each in each partition. Beyond it "
          "the broker warns, and forgets producers after 15 minutes of silence."),

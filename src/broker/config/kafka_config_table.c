@@ -294,10 +294,12 @@ static const char *const texts[] = {
     [KAFKA_CONFIG_PLUGINS] = "No effect: Flotilla loads no Java classes.",
     [KAFKA_CONFIG_TIERED] =
         "No effect: archive_url and the other archive keys set up tiered storage.",
-    [KAFKA_CONFIG_UNITS] = "No effect: set the config of the same name that ends in ms.",
-    [KAFKA_CONFIG_FIXED] = "Fixed: the broker always behaves as this value says.",
+    [KAFKA_CONFIG_UNITS] = "No effect through the API: set the config of the same name that ends "
+                           "in ms. Only --kafka-environment converts such a config.",
+    [KAFKA_CONFIG_FIXED] = "Fixed: the broker always behaves as the reported value says.",
     [KAFKA_CONFIG_DERIVED] =
-        "Follows from the keys listeners, authorization and oauth_... of the config file.",
+        "The value follows from the keys listeners, authorization and oauth_... of the config "
+        "file.",
     [KAFKA_CONFIG_ALIAS] = "Another name of a config.",
 };
 
