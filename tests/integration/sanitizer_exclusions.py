@@ -15,9 +15,14 @@ EXCLUSIONS = {
     "test_sandbox.py::test_every_thread_is_filtered_unless_the_sandbox_is_off":
         (["address", "thread"], "the sanitizer needs the forbidden system calls, so the broker filters none"),
 }
+# These need one leader throughout. Beside other tests, TSan makes turns longer than an election timeout.
+ALONE_UNDER_TSAN = {"test_disk_faults.py::test_a_producer_that_sends_far_ahead_keeps_its_order"}
 
 
 def pytest_itemcollected(item):
-    sanitizers, reason = EXCLUSIONS.get(f"{item.path.name}::{item.originalname}", ((), ""))
+    name = f"{item.path.name}::{item.originalname}"
+    if SANITIZER == "thread" and name in ALONE_UNDER_TSAN:
+        item.add_marker(pytest.mark.alone)
+    sanitizers, reason = EXCLUSIONS.get(name, ((), ""))
     if set(sanitizers) & set(SANITIZER.split(",")):
         item.add_marker(pytest.mark.skip(reason=reason))

@@ -162,6 +162,8 @@ def test_a_producer_that_sends_far_ahead_keeps_its_order(make_faulty_cluster):
     nothing, so even a producer without idempotence keeps its order."""
     cluster = make_faulty_cluster()
     cluster.create_topic("ahead")
+    leader = cluster.leader_of("ahead")
+    term = cluster.groups("ahead")[0][leader.number]["term"]
     for disk in cluster.disks.values():
         disk.obey("delay sync 400")
     failures, offsets = [], {}
@@ -176,6 +178,7 @@ def test_a_producer_that_sends_far_ahead_keeps_its_order(make_faulty_cluster):
     for number in range(300):
         producer.produce("ahead", b"x" * 500000, on_delivery=delivered(number))
     assert producer.flush(240) == 0 and not failures
+    assert cluster.groups("ahead")[0][leader.number]["term"] == term, "an election makes the producer send again"
     assert offsets == {number: number for number in range(300)}
     refused = sum(broker.metric("flotilla_produce_errors_total") for broker in cluster.brokers.values())
     assert refused == 0
