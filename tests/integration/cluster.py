@@ -204,18 +204,7 @@ class Broker:
             return False
 
     def status(self, path="/v1/raft", timeout=5):
-        if SANITIZER != "thread":
-            return json.loads(self.get(path, timeout))
-
-        def answer():
-            try:
-                return self.get(path, PATIENCE_SECONDS)
-            except urllib.error.HTTPError as error:
-                # The admin port waits a second for a shard, and under TSan a turn can take longer.
-                if error.code != 503 or b"a shard does not answer" not in error.peek():
-                    raise
-                return None
-        return json.loads(wait_for(answer, f"an answer to {path}"))
+        return json.loads(self.get(path, timeout))
 
     def metric(self, name, labels=""):
         wanted = name + ("{" + labels + "}" if labels else "")

@@ -15,8 +15,12 @@ EXCLUSIONS = {
     "test_sandbox.py::test_every_thread_is_filtered_unless_the_sandbox_is_off":
         (["address", "thread"], "the sanitizer needs the forbidden system calls, so the broker filters none"),
 }
-# These need one leader throughout. Beside other tests, TSan makes turns longer than an election timeout.
-ALONE_UNDER_TSAN = {"test_disk_faults.py::test_a_producer_that_sends_far_ahead_keeps_its_order"}
+# Beside other tests, TSan makes the turns of these brokers last over a second.
+ALONE_UNDER_TSAN = {
+    "test_disk_faults.py::test_a_producer_that_sends_far_ahead_keeps_its_order",
+    "test_released.py::test_every_kind_of_content_is_there",
+    "test_restore_targets.py::test_a_tiered_topic_that_is_larger_than_the_disk_comes_back",
+}
 
 
 def pytest_itemcollected(item):
