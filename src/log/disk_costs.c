@@ -21,8 +21,10 @@
 #define BETWEEN_PAUSES_NS (59000 * NS_PER_MS)
 #define BYTES_PER_MS_MIN 50000 /* a lower rate shows a light load, and not the bandwidth */
 #define BYTES_PER_MS_FIRST (1u << 20)
-/* Steps of one window.  A trial of the bandwidth writes all bytes twice, so it is rare. */
+/* Steps of one window.  A trial of the bandwidth writes all bytes twice, so it is rare.  It also
+ * ends the recycling of a log for a whole segment. */
 #define BANDWIDTH_STEP_DIVISOR 512
+#define RECYCLING_STEP_DIVISOR 8192
 #define SHORTEST_STEP_DIVISOR 256
 #define THRESHOLD_STEP_DIVISOR 8
 #define THRESHOLD_TRIAL_DIVISOR 32 /* where the estimates promise a loss */
@@ -73,6 +75,13 @@ static bool is_saturated(const struct estimate *estimate, const struct window *w
            window->bytes / window->syncs >= LOG_WAL_THRESHOLD_MIN;
 }
 
+/* The time at most doubles, because a single stall of the disk says nothing about its syncs. */
+static uint64_t next_sync_ns(const struct estimate *estimate, const struct window *window)
+{
+    uint64_t sync_ns = (window->length_ns - window->sums[LOG_DISK_IDLE_NS]) / window->syncs;
+    return estimate->sync_ns == 0 ? sync_ns : smaller(sync_ns, 2 * estimate->sync_ns);
+}
+
 static enum limit measure(struct estimate *estimate, const struct window *window)
 {
     if (!is_saturated(estimate, window)) {
@@ -84,7 +93,9 @@ static enum limit measure(struct estimate *estimate, const struct window *window
         rate > estimate->bytes_per_ms) {
         estimate->bytes_per_ms = larger(rate, BYTES_PER_MS_MIN);
     } else if (estimate->bytes_per_ms < BYTES_PER_MS_FIRST) {
-        estimate->bytes_per_ms += estimate->bytes_per_ms / BANDWIDTH_STEP_DIVISOR + 1;
+        bool is_recycling = window->sums[LOG_DISK_RECYCLED_BYTES] > window->bytes / 2;
+        uint64_t divisor = is_recycling ? RECYCLING_STEP_DIVISOR : BANDWIDTH_STEP_DIVISOR;
+        estimate->bytes_per_ms += estimate->bytes_per_ms / divisor + 1;
     }
     if (rate >= estimate->bytes_per_ms / 4 * 3) {
         return LIMIT_BANDWIDTH;
@@ -92,7 +103,7 @@ static enum limit measure(struct estimate *estimate, const struct window *window
     if (is_mostly_wal) {
         return LIMIT_NONE;
     }
-    estimate->sync_ns = window->length_ns / window->syncs;
+    estimate->sync_ns = next_sync_ns(estimate, window);
     return LIMIT_SYNCS;
 }
 
@@ -106,12 +117,13 @@ static uint64_t next_threshold(const struct estimate *estimate, const struct win
 {
     /* The disk writes so many bytes twice in the time of one sync. */
     uint64_t break_even = estimate->bytes_per_ms * estimate->sync_ns / NS_PER_MS / 2;
-    if (limit == LIMIT_SYNCS) {
+    /* A few logs alone would share no syncs, so the average flush must gain. */
+    if (limit == LIMIT_SYNCS && break_even > window->bytes / window->syncs) {
         return larger(smaller(break_even, LOG_WAL_THRESHOLD_MAX), estimate->threshold_bytes);
     }
     uint64_t bytes =
         smaller(estimate->threshold_bytes, larger(break_even, LOG_WAL_THRESHOLD_DEFAULT));
-    if (limit == LIMIT_NONE || !is_congested(window)) {
+    if (limit != LIMIT_BANDWIDTH || !is_congested(window)) {
         return step_towards(bytes, LOG_WAL_THRESHOLD_DEFAULT, bytes / THRESHOLD_STEP_DIVISOR);
     }
     bool is_trial = bytes < break_even / 3 * 2;
@@ -267,6 +279,7 @@ void log_disk_costs_end_flush(struct log_disk_costs *costs, struct log_disk_work
     add(costs, LOG_DISK_SLOW_FLUSH_NS, is_slow ? work.duration_ns : 0);
     add(costs, work.is_wal ? LOG_DISK_WAL_FLUSHES : LOG_DISK_OWN_FLUSHES, work.bytes > 0);
     add(costs, work.is_wal ? LOG_DISK_WAL_BYTES : LOG_DISK_OWN_BYTES, work.bytes);
+    add(costs, LOG_DISK_RECYCLED_BYTES, work.is_recycled ? work.bytes : 0);
     add(costs, LOG_DISK_OWN_NS, work.is_wal ? 0 : work.queued_ns + work.duration_ns);
     uint64_t begin_ns = atomic_load(&costs->window_ns);
     if (now_ns >= begin_ns + WINDOW_NS &&

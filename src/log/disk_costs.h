@@ -22,6 +22,7 @@
 /* A finished flush. */
 struct log_disk_work {
     bool is_wal;
+    bool is_recycled; /* it wrote to a recycled segment */
     uint64_t bytes;
     uint64_t queued_ns;
     uint64_t duration_ns;
@@ -37,7 +38,8 @@ enum log_disk_sum {
     LOG_DISK_WRITTEN_BACK_BYTES,
     LOG_DISK_OWN_FLUSHES, /* of single logs, which sync their own files */
     LOG_DISK_OWN_BYTES,
-    LOG_DISK_OWN_NS, /* with the time in the queue */
+    LOG_DISK_RECYCLED_BYTES, /* a part of the former */
+    LOG_DISK_OWN_NS,         /* with the time in the queue */
     LOG_DISK_SLOW_FLUSHES,
     LOG_DISK_SUMS,
 };

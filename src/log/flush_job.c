@@ -39,7 +39,10 @@ static void flush_done(struct io_flush *flush)
 {
     struct log_flush_job *job = container_of(flush, struct log_flush_job, submitted);
     struct log_stream *stream = job->stream;
+    bool is_recycled =
+        job->kind == LOG_QUEUE_LARGE && log_segment_is_recycled(log_active(job->units[0].log));
     const struct log_disk_work work = {.is_wal = job->kind == LOG_QUEUE_WAL,
+                                       .is_recycled = is_recycled,
                                        .bytes = job->flush.bytes,
                                        .queued_ns = job->queued_ns,
                                        .duration_ns = flush->duration_ns};

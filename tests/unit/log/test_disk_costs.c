@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #define MS 1000000ull
+#define SECOND (1000 * MS)
 #define KB 1000ull
 #define RECORD_LOGS 20 /* in each WAL record */
 
@@ -24,16 +25,19 @@ struct disk {
 
 static struct log_disk_costs costs;
 static uint64_t now_ns;
+static bool is_recycling;          /* flushes of single logs write to recycled segments */
+static uint64_t highest_threshold; /* of the last run */
 
-/* Runs for some minutes with appends of one size, and returns the percentage of the time with WAL
- * records. */
-static uint64_t run(struct disk disk, uint64_t bytes)
+/* Runs with appends of one size, and returns the time with WAL records. */
+static uint64_t run_for(uint64_t seconds, struct disk disk, uint64_t bytes)
 {
     uint64_t begin_ns = now_ns;
     uint64_t wal_ns = 0;
-    for (uint64_t i = 0; now_ns - begin_ns < 400000 * MS; i++) {
+    highest_threshold = 0;
+    for (uint64_t i = 0; now_ns - begin_ns < seconds * SECOND; i++) {
         struct log_disk_work work = {.is_wal = bytes <= log_wal_threshold(&costs),
                                      .queued_ns = 5 * MS};
+        work.is_recycled = is_recycling && !work.is_wal;
         work.bytes = work.is_wal ? RECORD_LOGS * bytes : bytes;
         work.duration_ns = disk.slow_each > 0 && i % disk.slow_each == 0 ? 30 * MS : MS;
         uint64_t bytes_ns = (work.is_wal ? 2 : 1) * work.bytes * 1000 / disk.megabytes;
@@ -45,7 +49,18 @@ static uint64_t run(struct disk disk, uint64_t bytes)
         log_disk_costs_note_write_back(&costs, work.is_wal ? work.bytes : 0);
         log_disk_costs_end_flush(&costs, work, now_ns);
         assert_in_range(log_wal_threshold(&costs), LOG_WAL_THRESHOLD_MIN, LOG_WAL_THRESHOLD_MAX);
+        if (log_wal_threshold(&costs) > highest_threshold) {
+            highest_threshold = log_wal_threshold(&costs);
+        }
     }
+    return wal_ns;
+}
+
+/* Runs for some minutes, and returns the percentage of the time with WAL records. */
+static uint64_t run(struct disk disk, uint64_t bytes)
+{
+    uint64_t begin_ns = now_ns;
+    uint64_t wal_ns = run_for(400, disk, bytes);
     return wal_ns * 100 / (now_ns - begin_ns);
 }
 
@@ -53,6 +68,16 @@ static void begin(void)
 {
     memset(&costs, 0, sizeof costs);
     now_ns = 0;
+    is_recycling = false;
+}
+
+/* Lets a volume with this bandwidth pass its first trial, under appends of 60 KB. */
+static void begin_recycling(uint64_t megabytes)
+{
+    begin();
+    is_recycling = true;
+    (void)run_for(30, (struct disk){megabytes, 3000, 5, 0}, 60 * KB);
+    assert_in_range(log_wal_threshold(&costs), LOG_WAL_THRESHOLD_MIN, LOG_WAL_THRESHOLD_DEFAULT);
 }
 
 static void test_the_clearly_faster_way_takes_most_of_the_time(void **state)
@@ -108,6 +133,52 @@ static void test_only_medium_flushes_under_a_cap_get_a_period(void **state)
     assert_int_equal(log_flush_period_ns(&costs), 0);
 }
 
+static void test_the_threshold_does_not_rise_above_half_of_the_bandwidth(void **state)
+{
+    (void)state;
+    for (uint64_t megabytes = 90; megabytes <= 160; megabytes += 10) {
+        begin_recycling(160);
+        (void)run_for(30, (struct disk){megabytes, 3000, 5, 0}, 60 * KB);
+        assert_in_range(highest_threshold, LOG_WAL_THRESHOLD_MIN, LOG_WAL_THRESHOLD_DEFAULT);
+    }
+}
+
+static void test_idle_time_does_not_count_as_the_time_of_syncs(void **state)
+{
+    (void)state;
+    begin_recycling(160);
+    assert_int_not_equal(log_flush_period_ns(&costs), 0);
+    (void)run_for(30, (struct disk){125, 3000, 5, 45}, 60 * KB);
+    assert_in_range(highest_threshold, LOG_WAL_THRESHOLD_MIN, LOG_WAL_THRESHOLD_DEFAULT);
+}
+
+static void test_a_stall_raises_the_threshold_for_seconds_at_most(void **state)
+{
+    (void)state;
+    begin_recycling(125);
+    (void)run_for(1, (struct disk){125, 20, 1, 0}, 60 * KB);
+    assert_in_range(run_for(60, (struct disk){125, 3000, 5, 0}, 60 * KB), 0, 5 * SECOND);
+}
+
+static void test_recycling_makes_trials_of_the_bandwidth_rare(void **state)
+{
+    (void)state;
+    const struct disk capped = {125, 3000, 5, 0};
+    begin_recycling(125);
+    assert_int_equal(run_for(1800, capped, 60 * KB), 0);
+    is_recycling = false;
+    assert_int_not_equal(run_for(180, capped, 60 * KB), 0);
+}
+
+static void test_recycling_logs_find_a_higher_bandwidth_within_an_hour(void **state)
+{
+    (void)state;
+    const struct disk widened = {1000, 2000, 5, 0};
+    begin_recycling(125);
+    (void)run_for(3600, widened, 60 * KB);
+    assert_in_range(run(widened, 60 * KB), 85, 100);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -115,6 +186,11 @@ int main(void)
         cmocka_unit_test(test_a_disk_that_keeps_up_returns_to_the_default),
         cmocka_unit_test(test_a_light_load_on_a_slow_disk_keeps_sharing_syncs),
         cmocka_unit_test(test_only_medium_flushes_under_a_cap_get_a_period),
+        cmocka_unit_test(test_the_threshold_does_not_rise_above_half_of_the_bandwidth),
+        cmocka_unit_test(test_idle_time_does_not_count_as_the_time_of_syncs),
+        cmocka_unit_test(test_a_stall_raises_the_threshold_for_seconds_at_most),
+        cmocka_unit_test(test_recycling_makes_trials_of_the_bandwidth_rare),
+        cmocka_unit_test(test_recycling_logs_find_a_higher_bandwidth_within_an_hour),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
