@@ -21,8 +21,8 @@
 #define BETWEEN_PAUSES_NS (59000 * NS_PER_MS)
 #define BYTES_PER_MS_MIN 50000 /* a lower rate shows a light load, and not the bandwidth */
 #define BYTES_PER_MS_FIRST (1u << 20)
-/* Steps of one window.  A trial of the bandwidth writes all bytes twice, so it is rare.  It also
- * ends the recycling of a log for a whole segment. */
+/* Steps of one window.  A trial of the bandwidth writes all bytes twice, so it is rare.  It can
+ * also end the recycling of a log for a whole segment. */
 #define BANDWIDTH_STEP_DIVISOR 512
 #define RECYCLING_STEP_DIVISOR 8192
 #define SHORTEST_STEP_DIVISOR 256
@@ -35,6 +35,8 @@ struct window {
     uint64_t length_ns;
     uint64_t bytes; /* with second copies */
     uint64_t syncs;
+    bool is_mostly_wal;
+    uint64_t bytes_per_ms; /* at least that of the last window of its kind, which hides a stall */
 };
 
 struct estimate {
@@ -75,21 +77,13 @@ static bool is_saturated(const struct estimate *estimate, const struct window *w
            window->bytes / window->syncs >= LOG_WAL_THRESHOLD_MIN;
 }
 
-/* The time at most doubles, because a single stall of the disk says nothing about its syncs. */
-static uint64_t next_sync_ns(const struct estimate *estimate, const struct window *window)
-{
-    uint64_t sync_ns = (window->length_ns - window->sums[LOG_DISK_IDLE_NS]) / window->syncs;
-    return estimate->sync_ns == 0 ? sync_ns : smaller(sync_ns, 2 * estimate->sync_ns);
-}
-
 static enum limit measure(struct estimate *estimate, const struct window *window)
 {
     if (!is_saturated(estimate, window)) {
         return LIMIT_NONE;
     }
-    uint64_t rate = larger(window->bytes / (window->length_ns / NS_PER_MS), 1);
-    bool is_mostly_wal = window->sums[LOG_DISK_WAL_BYTES] > window->sums[LOG_DISK_OWN_BYTES];
-    if (is_mostly_wal || window->bytes / window->syncs >= LOG_WAL_THRESHOLD_MAX ||
+    uint64_t rate = window->bytes_per_ms;
+    if (window->is_mostly_wal || window->bytes / window->syncs >= LOG_WAL_THRESHOLD_MAX ||
         rate > estimate->bytes_per_ms) {
         estimate->bytes_per_ms = larger(rate, BYTES_PER_MS_MIN);
     } else if (estimate->bytes_per_ms < BYTES_PER_MS_FIRST) {
@@ -100,10 +94,10 @@ static enum limit measure(struct estimate *estimate, const struct window *window
     if (rate >= estimate->bytes_per_ms / 4 * 3) {
         return LIMIT_BANDWIDTH;
     }
-    if (is_mostly_wal) {
+    if (window->is_mostly_wal) {
         return LIMIT_NONE;
     }
-    estimate->sync_ns = next_sync_ns(estimate, window);
+    estimate->sync_ns = (window->length_ns - window->sums[LOG_DISK_IDLE_NS]) / window->syncs;
     return LIMIT_SYNCS;
 }
 
@@ -117,13 +111,12 @@ static uint64_t next_threshold(const struct estimate *estimate, const struct win
 {
     /* The disk writes so many bytes twice in the time of one sync. */
     uint64_t break_even = estimate->bytes_per_ms * estimate->sync_ns / NS_PER_MS / 2;
-    /* A few logs alone would share no syncs, so the average flush must gain. */
-    if (limit == LIMIT_SYNCS && break_even > window->bytes / window->syncs) {
+    if (limit == LIMIT_SYNCS) {
         return larger(smaller(break_even, LOG_WAL_THRESHOLD_MAX), estimate->threshold_bytes);
     }
     uint64_t bytes =
         smaller(estimate->threshold_bytes, larger(break_even, LOG_WAL_THRESHOLD_DEFAULT));
-    if (limit != LIMIT_BANDWIDTH || !is_congested(window)) {
+    if (limit == LIMIT_NONE || !is_congested(window)) {
         return step_towards(bytes, LOG_WAL_THRESHOLD_DEFAULT, bytes / THRESHOLD_STEP_DIVISOR);
     }
     bool is_trial = bytes < break_even / 3 * 2;
@@ -198,6 +191,11 @@ static struct window take_window(struct log_disk_costs *costs, uint64_t begin_ns
         costs, smaller(sums[LOG_DISK_WRITTEN_BACK_BYTES] - copied_bytes, 3 * copied_bytes));
     window.bytes = sums[LOG_DISK_OWN_BYTES] + sums[LOG_DISK_WAL_BYTES] + copied_bytes;
     window.syncs = larger(sums[LOG_DISK_OWN_FLUSHES] + sums[LOG_DISK_WAL_FLUSHES], 1);
+    window.is_mostly_wal = sums[LOG_DISK_WAL_BYTES] > sums[LOG_DISK_OWN_BYTES];
+    uint64_t rate = larger(window.bytes / (length_ns / NS_PER_MS), 1);
+    _Atomic uint64_t *last_rate =
+        window.is_mostly_wal ? &costs->last_wal_bytes_per_ms : &costs->last_own_bytes_per_ms;
+    window.bytes_per_ms = larger(rate, atomic_exchange(last_rate, rate));
     return window;
 }
 

@@ -38,7 +38,7 @@ enum log_disk_sum {
     LOG_DISK_WRITTEN_BACK_BYTES,
     LOG_DISK_OWN_FLUSHES, /* of single logs, which sync their own files */
     LOG_DISK_OWN_BYTES,
-    LOG_DISK_RECYCLED_BYTES, /* a part of the former */
+    LOG_DISK_RECYCLED_BYTES, /* a part of LOG_DISK_OWN_BYTES */
     LOG_DISK_OWN_NS,         /* with the time in the queue */
     LOG_DISK_SLOW_FLUSHES,
     LOG_DISK_SUMS,
@@ -57,6 +57,8 @@ struct log_disk_costs {
     _Atomic uint64_t sums[LOG_DISK_SUMS];
     _Atomic uint64_t shortest_ns; /* of the flushes of the last minutes */
     _Atomic uint32_t congestion;  /* rises with congested windows, and falls with others */
+    _Atomic uint64_t last_wal_bytes_per_ms; /* of the last window with mostly WAL records */
+    _Atomic uint64_t last_own_bytes_per_ms; /* of the last other window */
     _Atomic uint64_t bytes_per_ms;
     _Atomic uint64_t sync_ns;
     _Atomic uint32_t threshold_bytes;

@@ -25,15 +25,13 @@ struct disk {
 
 static struct log_disk_costs costs;
 static uint64_t now_ns;
-static bool is_recycling;          /* flushes of single logs write to recycled segments */
-static uint64_t highest_threshold; /* of the last run */
+static bool is_recycling; /* flushes of single logs write to recycled segments */
 
 /* Runs with appends of one size, and returns the time with WAL records. */
 static uint64_t run_for(uint64_t seconds, struct disk disk, uint64_t bytes)
 {
     uint64_t begin_ns = now_ns;
     uint64_t wal_ns = 0;
-    highest_threshold = 0;
     for (uint64_t i = 0; now_ns - begin_ns < seconds * SECOND; i++) {
         struct log_disk_work work = {.is_wal = bytes <= log_wal_threshold(&costs),
                                      .queued_ns = 5 * MS};
@@ -49,9 +47,6 @@ static uint64_t run_for(uint64_t seconds, struct disk disk, uint64_t bytes)
         log_disk_costs_note_write_back(&costs, work.is_wal ? work.bytes : 0);
         log_disk_costs_end_flush(&costs, work, now_ns);
         assert_in_range(log_wal_threshold(&costs), LOG_WAL_THRESHOLD_MIN, LOG_WAL_THRESHOLD_MAX);
-        if (log_wal_threshold(&costs) > highest_threshold) {
-            highest_threshold = log_wal_threshold(&costs);
-        }
     }
     return wal_ns;
 }
@@ -133,31 +128,51 @@ static void test_only_medium_flushes_under_a_cap_get_a_period(void **state)
     assert_int_equal(log_flush_period_ns(&costs), 0);
 }
 
-static void test_the_threshold_does_not_rise_above_half_of_the_bandwidth(void **state)
-{
-    (void)state;
-    for (uint64_t megabytes = 90; megabytes <= 160; megabytes += 10) {
-        begin_recycling(160);
-        (void)run_for(30, (struct disk){megabytes, 3000, 5, 0}, 60 * KB);
-        assert_in_range(highest_threshold, LOG_WAL_THRESHOLD_MIN, LOG_WAL_THRESHOLD_DEFAULT);
-    }
-}
-
 static void test_idle_time_does_not_count_as_the_time_of_syncs(void **state)
 {
     (void)state;
     begin_recycling(160);
     assert_int_not_equal(log_flush_period_ns(&costs), 0);
-    (void)run_for(30, (struct disk){125, 3000, 5, 45}, 60 * KB);
-    assert_in_range(highest_threshold, LOG_WAL_THRESHOLD_MIN, LOG_WAL_THRESHOLD_DEFAULT);
+    assert_int_equal(run_for(30, (struct disk){125, 3000, 5, 45}, 60 * KB), 0);
 }
 
-static void test_a_stall_raises_the_threshold_for_seconds_at_most(void **state)
+/* One flush takes so long, and no other ends meanwhile. */
+static void stall(uint64_t duration_ns)
+{
+    const struct log_disk_work work = {.is_wal = 60 * KB <= log_wal_threshold(&costs),
+                                       .bytes = 60 * KB,
+                                       .duration_ns = duration_ns};
+    log_disk_costs_begin_flush(&costs, now_ns);
+    now_ns += duration_ns;
+    log_disk_costs_end_flush(&costs, work, now_ns);
+}
+
+static void test_a_stall_misleads_no_estimate(void **state)
 {
     (void)state;
-    begin_recycling(125);
-    (void)run_for(1, (struct disk){125, 20, 1, 0}, 60 * KB);
-    assert_in_range(run_for(60, (struct disk){125, 3000, 5, 0}, 60 * KB), 0, 5 * SECOND);
+    const struct disk scarce_bandwidth = {125, 3000, 5, 0};
+    const struct disk scarce_syncs = {500, 2000, 5, 0};
+    for (uint64_t stall_ns = 200 * MS; stall_ns < 10 * SECOND; stall_ns *= 2) {
+        begin_recycling(125);
+        stall(stall_ns);
+        assert_int_equal(run_for(10, scarce_bandwidth, 60 * KB), 0);
+
+        begin();
+        is_recycling = true;
+        (void)run_for(2, scarce_syncs, 60 * KB);
+        stall(stall_ns);
+        assert_in_range(run(scarce_syncs, 60 * KB), 85, 100);
+    }
+}
+
+/* Appends near the default threshold take three quarters of the bandwidth or a little less. */
+static void test_the_threshold_does_not_flap_where_both_limits_are_near(void **state)
+{
+    (void)state;
+    for (uint64_t bytes = 28 * KB; bytes <= 34 * KB; bytes += 2 * KB) {
+        begin();
+        assert_in_range(run((struct disk){125, 3000, 5, 0}, bytes), 0, 5);
+    }
 }
 
 static void test_recycling_makes_trials_of_the_bandwidth_rare(void **state)
@@ -186,9 +201,9 @@ int main(void)
         cmocka_unit_test(test_a_disk_that_keeps_up_returns_to_the_default),
         cmocka_unit_test(test_a_light_load_on_a_slow_disk_keeps_sharing_syncs),
         cmocka_unit_test(test_only_medium_flushes_under_a_cap_get_a_period),
-        cmocka_unit_test(test_the_threshold_does_not_rise_above_half_of_the_bandwidth),
         cmocka_unit_test(test_idle_time_does_not_count_as_the_time_of_syncs),
-        cmocka_unit_test(test_a_stall_raises_the_threshold_for_seconds_at_most),
+        cmocka_unit_test(test_a_stall_misleads_no_estimate),
+        cmocka_unit_test(test_the_threshold_does_not_flap_where_both_limits_are_near),
         cmocka_unit_test(test_recycling_makes_trials_of_the_bandwidth_rare),
         cmocka_unit_test(test_recycling_logs_find_a_higher_bandwidth_within_an_hour),
     };
