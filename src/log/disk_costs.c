@@ -36,7 +36,8 @@ struct window {
     uint64_t bytes; /* with second copies */
     uint64_t syncs;
     bool is_mostly_wal;
-    uint64_t bytes_per_ms; /* at least that of the last window of its kind, which hides a stall */
+    uint64_t bytes_per_ms; /* at least that of the last window of its kind */
+    bool has_stall;        /* its own rate is much lower than that, and changes no estimate */
 };
 
 struct estimate {
@@ -77,27 +78,35 @@ static bool is_saturated(const struct estimate *estimate, const struct window *w
            window->bytes / window->syncs >= LOG_WAL_THRESHOLD_MIN;
 }
 
-static enum limit measure(struct estimate *estimate, const struct window *window)
+static void measure_bandwidth(struct estimate *estimate, const struct window *window)
 {
-    if (!is_saturated(estimate, window)) {
-        return LIMIT_NONE;
-    }
-    uint64_t rate = window->bytes_per_ms;
     if (window->is_mostly_wal || window->bytes / window->syncs >= LOG_WAL_THRESHOLD_MAX ||
-        rate > estimate->bytes_per_ms) {
-        estimate->bytes_per_ms = larger(rate, BYTES_PER_MS_MIN);
+        window->bytes_per_ms > estimate->bytes_per_ms) {
+        estimate->bytes_per_ms = larger(window->bytes_per_ms, BYTES_PER_MS_MIN);
     } else if (estimate->bytes_per_ms < BYTES_PER_MS_FIRST) {
         bool is_recycling = window->sums[LOG_DISK_RECYCLED_BYTES] > window->bytes / 2;
         uint64_t divisor = is_recycling ? RECYCLING_STEP_DIVISOR : BANDWIDTH_STEP_DIVISOR;
         estimate->bytes_per_ms += estimate->bytes_per_ms / divisor + 1;
     }
-    if (rate >= estimate->bytes_per_ms / 4 * 3) {
+}
+
+static enum limit measure(struct estimate *estimate, const struct window *window)
+{
+    if (!is_saturated(estimate, window)) {
+        return LIMIT_NONE;
+    }
+    if (!window->has_stall) {
+        measure_bandwidth(estimate, window);
+    }
+    if (window->bytes_per_ms >= estimate->bytes_per_ms / 4 * 3) {
         return LIMIT_BANDWIDTH;
     }
     if (window->is_mostly_wal) {
         return LIMIT_NONE;
     }
-    estimate->sync_ns = (window->length_ns - window->sums[LOG_DISK_IDLE_NS]) / window->syncs;
+    if (!window->has_stall) {
+        estimate->sync_ns = (window->length_ns - window->sums[LOG_DISK_IDLE_NS]) / window->syncs;
+    }
     return LIMIT_SYNCS;
 }
 
@@ -196,6 +205,7 @@ static struct window take_window(struct log_disk_costs *costs, uint64_t begin_ns
     _Atomic uint64_t *last_rate =
         window.is_mostly_wal ? &costs->last_wal_bytes_per_ms : &costs->last_own_bytes_per_ms;
     window.bytes_per_ms = larger(rate, atomic_exchange(last_rate, rate));
+    window.has_stall = rate < window.bytes_per_ms / 4 * 3;
     return window;
 }
 

@@ -165,6 +165,43 @@ static void test_a_stall_misleads_no_estimate(void **state)
     }
 }
 
+/* The load of the window before the stall shows neither limit of the disk. */
+static void test_a_stall_under_a_light_load_does_not_lower_the_bandwidth(void **state)
+{
+    (void)state;
+    for (uint64_t stall_ns = SECOND; stall_ns < 10 * SECOND; stall_ns *= 2) {
+        begin();
+        is_recycling = true;
+        (void)run_for(5, (struct disk){100, 3000, 0, 70}, 2 * KB);
+        stall(stall_ns);
+        assert_in_range(run((struct disk){500, 1500, 5, 0}, 48 * KB), 85, 100);
+    }
+}
+
+/* Both limits are too near for the WAL to pay. */
+static void test_a_stall_does_not_count_as_the_time_of_syncs(void **state)
+{
+    (void)state;
+    const struct disk disk = {125, 2000, 5, 0};
+    for (uint64_t stall_ns = 400 * MS; stall_ns < 10 * SECOND; stall_ns *= 2) {
+        begin_recycling(125);
+        assert_int_equal(run_for(5, disk, 40 * KB), 0);
+        stall(stall_ns);
+        assert_int_equal(run_for(10, disk, 40 * KB), 0);
+    }
+}
+
+static void test_the_rate_of_an_old_window_does_not_raise_the_bandwidth(void **state)
+{
+    (void)state;
+    const struct disk slowed = {125, 4000, 0, 0};
+    begin();
+    is_recycling = true;
+    (void)run_for(5, (struct disk){1000, 4000, 0, 0}, 1000 * KB);
+    (void)run_for(60, slowed, 4 * KB);
+    assert_int_equal(run_for(10, slowed, 60 * KB), 0);
+}
+
 /* Appends near the default threshold take three quarters of the bandwidth or a little less. */
 static void test_the_threshold_does_not_flap_where_both_limits_are_near(void **state)
 {
@@ -203,6 +240,9 @@ int main(void)
         cmocka_unit_test(test_only_medium_flushes_under_a_cap_get_a_period),
         cmocka_unit_test(test_idle_time_does_not_count_as_the_time_of_syncs),
         cmocka_unit_test(test_a_stall_misleads_no_estimate),
+        cmocka_unit_test(test_a_stall_under_a_light_load_does_not_lower_the_bandwidth),
+        cmocka_unit_test(test_a_stall_does_not_count_as_the_time_of_syncs),
+        cmocka_unit_test(test_the_rate_of_an_old_window_does_not_raise_the_bandwidth),
         cmocka_unit_test(test_the_threshold_does_not_flap_where_both_limits_are_near),
         cmocka_unit_test(test_recycling_makes_trials_of_the_bandwidth_rare),
         cmocka_unit_test(test_recycling_logs_find_a_higher_bandwidth_within_an_hour),
