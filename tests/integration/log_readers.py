@@ -133,8 +133,9 @@ def share_fetch_by_duration(log, _):
     work(queue_of(log, share_auto_offset_reset=f"by_duration:PT{seconds}S"), since_middle(log))
 
 
-def wait_for_count(log, topic, count):
-    wait_for(lambda: log.brokers.end_offset(topic) >= count, f"{count} records in {topic}")
+def wait_for_count(log, topic, count, passes=1):
+    """Waits for a reader that unpacks the log this many times."""
+    wait_for(lambda: log.brokers.end_offset(topic) >= count, f"{count} records in {topic}", passes * PATIENCE_SECONDS)
 
 
 @contextlib.contextmanager
@@ -196,7 +197,7 @@ def delay(log, _):
         if log.is_archived:  # a tiered topic cannot be a delay topic
             assert result.returncode == 1 and "delay.target" in result.stderr
             return
-        wait_for_count(log, target, len(log.committed()))
+        wait_for_count(log, target, len(log.committed()), passes=2)  # to schedule, and to forward
         expect(records_of(log.brokers, target), renumbered(log.committed()))
 
 
