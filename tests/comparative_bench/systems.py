@@ -25,6 +25,7 @@ from usage import Meter
 
 SERVICE = pathlib.Path(__file__).resolve().parents[2] / "packaging/flotilla.service.in"
 PATIENCE_SECONDS = 180
+START_POLL_SECONDS = 0.001  # the resolution of the row start
 PARTITIONS_POLLED_A_SECOND = 50_000  # faster polls would take a core from the brokers
 KAFKA_CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qg"
 # The heap and the collector of Kafka's own start script.
@@ -128,7 +129,7 @@ class System(abc.ABC):
             with open(self.directory / f"{number}.log", "ab") as log:
                 self.processes[number] = subprocess.Popen(self.command(number), stdin=subprocess.DEVNULL, stdout=log,
                                                           stderr=log, cwd=self.directory)
-        wait_for(lambda: all(map(self.listens, self.addresses)), f"the start of {self.name}", PATIENCE_SECONDS)
+        wait_for(lambda: all(map(self.listens, self.addresses)), f"the start of {self.name}", PATIENCE_SECONDS, START_POLL_SECONDS)
         return self
 
     def listens(self, number: int) -> bool:

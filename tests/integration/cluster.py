@@ -72,7 +72,7 @@ class PortLease:
             lock.close()
 
 
-def wait_for(condition, what, seconds=None):
+def wait_for(condition, what, seconds=None, pause_seconds=0.02):
     """Polls until condition() is true and returns its value. Fails with the text of what was missing."""
     deadline = time.monotonic() + (seconds or PATIENCE_SECONDS)
     while True:
@@ -81,7 +81,7 @@ def wait_for(condition, what, seconds=None):
             return value
         if time.monotonic() > deadline:
             raise AssertionError(f"waited in vain for: {what}")
-        time.sleep(0.02)
+        time.sleep(pause_seconds)
 
 
 class Loopback:
