@@ -32,6 +32,14 @@ def with_flushing(systems: list[System]) -> list[System]:
     return systems + [system.flushing() for system in systems if isinstance(system, Kafka)]
 
 
+def turns_of_round(systems: list[System], number: int) -> Iterator[System]:
+    """Yields each system on a calm machine. Each round begins with another system."""
+    first = number % len(systems)
+    for system in systems[first:] + systems[:first]:
+        machine.calm()
+        yield system
+
+
 @dataclasses.dataclass
 class Bench:
     places: Places
@@ -62,12 +70,9 @@ class Bench:
             yield systems
 
     def turns(self, systems: list[System]) -> Iterator[System]:
-        """Yields each system once a round, on a calm machine. Each round begins with another system."""
+        """Yields each system once a round."""
         for number in range(self.rounds):
-            first = number % len(systems)
-            for system in systems[first:] + systems[:first]:
-                machine.calm()
-                yield system
+            yield from turns_of_round(systems, number)
 
     def fresh_topic(self, system: System, partitions: int) -> contextlib.AbstractContextManager[Topic]:
         return topic_on([system], f"fresh-{next(self.topic_numbers)}", partitions)

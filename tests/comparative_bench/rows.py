@@ -9,7 +9,7 @@ import ceiling
 import machine
 import takeover
 import volume_rows
-from contest import LARGE_WRITERS, P50, P99, RATE, Bench, Topic, with_flushing, with_partitions
+from contest import LARGE_WRITERS, P50, P99, RATE, Bench, Topic, turns_of_round, with_flushing, with_partitions
 from results import OURS
 from systems import Answer, Flotilla, Kafka, KafkaSpeaker, LoadError, Nats, RabbitMq, System, run_generator, topic_on
 from tail import TailError
@@ -250,10 +250,9 @@ def alone_1kib(bench: Bench, systems: list[System]) -> None:
 
 def start(bench: Bench) -> None:
     machine.await_steady_disk(bench.places.work)
-    for _ in range(bench.rounds):
+    for number in range(bench.rounds):
         with bench.clusters(1) as systems:
-            for system in systems:
-                machine.calm()
+            for system in turns_of_round(systems, number):
                 begin = time.monotonic()
                 system.start().create("first", 1)
                 run_generator(system.generator("probe", {"topic": "first", "partitions": 1, "size": 100}))
