@@ -26,6 +26,7 @@ SHORT_DIVISOR = 4  # of a load's length, in the rows that have many variants
 RETENTION_CHECK_MS = 500
 WARM_FACTOR = 4  # times the warm-up of other loads, for each broker
 WARM_STEP_SECONDS = 10
+WARM_STEPS = 3  # in a row, because the JIT compilers work in bursts
 MANY_SHARDS = 16
 BATCHES = {16: (100, 150), 64: (1024, 62), 1000: (1024, 960)}  # size and count of the records, by KB
 SINGLE_RATE = 1000
@@ -85,9 +86,11 @@ class Stand:
     def warm_up(self, topic: FullTopic, load: Load) -> None:
         """Runs the load without measuring it, until Kafka's JIT compilers rest."""
         deadline = time.monotonic() + WARM_FACTOR * topic.system.size * self.bench.warm_seconds
+        warm_steps = 0
         while True:
             usage = unmeasured(topic, load, WARM_STEP_SECONDS)["usage"]
-            if usage.is_warm or time.monotonic() > deadline:
+            warm_steps = warm_steps + 1 if usage.is_warm else 0
+            if warm_steps == WARM_STEPS or time.monotonic() > deadline:
                 return
             print(f"warming {topic.system.name} up: JIT {percent(usage.jit)}", flush=True)
 
