@@ -79,7 +79,7 @@ struct raft_progress {
     uint32_t node_id;
     uint8_t state;         /* enum raft_progress_state */
     bool is_paused;        /* a probe is under way: send nothing until the follower answers */
-    bool is_stalled;       /* the host could not send: try again after the next heartbeat */
+    bool is_stalled;       /* the host sent nothing: retry at a heartbeat, or when a silence ends */
     bool is_disconnected;  /* send nothing until the connection is back or a message arrives */
     bool is_send_pending;  /* the host has a send and will call raft_append_sent() */
     bool accepts_quiesce;  /* the follower has accepted the latest offered quiet period */

@@ -108,6 +108,9 @@ static void dispatch_to_leader(struct raft *raft, const struct raft_message *mes
     if (raft->role != RAFT_LEADER || progress == NULL) {
         return;
     }
+    if (!raft_progress_is_active(raft, progress)) {
+        progress->is_stalled = false; /* the host may have withheld a send from a silent follower */
+    }
     bool was_idle = raft_progress_is_idle(raft, progress);
     /* A quiet period has set contact_ticks to its end. */
     progress->contact_ticks = raft_max(progress->contact_ticks, raft->now_ticks);

@@ -308,6 +308,48 @@ static void refuse_from_3(struct raft *raft, uint64_t asked_index, uint64_t last
                     raft_due_ticks(raft) - 1);
 }
 
+static void reply_to_heartbeat(struct raft *raft, uint32_t from, uint64_t index, uint64_t now)
+{
+    struct raft_message reply = {
+        .kind = RAFT_MESSAGE_HEARTBEAT_REPLY, .from = from, .to = 1, .term = 1, .index = index};
+    fixture_receive(raft, reply, now);
+}
+
+static void withhold_send_to_3(struct raft *raft)
+{
+    raft_append_sent(raft, 3, collect_send_to_3(raft).index, 0);
+}
+
+static void a_silent_follower_is_probed_at_its_first_reply(void **state)
+{
+    (void)state;
+    struct raft *raft = new_leader();
+    uint64_t now = raft_due_ticks(raft) - 1;
+    uint64_t silent_ticks = now + fixture_options(1).election_ticks;
+    struct raft_entry entry;
+    raft_peer_disconnected(raft, 3, now);
+    assert_int_equal(raft_propose(raft, 1, 10, &entry), RAFT_OK);
+    fixture_drain(raft);
+    raft_peer_connected(raft, 3);
+    while (now < silent_ticks) {
+        reply_to_heartbeat(raft, 2, raft_last_index(raft), now);
+        now = raft_due_ticks(raft);
+        raft_tick(raft, now);
+        withhold_send_to_3(raft);
+    }
+    reply_to_heartbeat(raft, 3, 1, now);
+    withhold_send_to_3(raft);
+
+    /* Further replies do not repeat the send, which would make a loop. */
+    reply_to_heartbeat(raft, 3, 1, now);
+    struct raft_effects effects;
+    if (raft_collect(raft, &effects)) {
+        assert_int_equal(effects.send_count, 0);
+        raft_release(raft, &effects);
+    }
+    raft_free(raft);
+}
+
 /* A follower that has the unreadable entries shows it when the leader probes past them. */
 static void leader_probes_past_unreadable_entries(void **state)
 {
@@ -646,6 +688,7 @@ int main(void)
         cmocka_unit_test(membership_change_must_leave_a_voting_majority),
         cmocka_unit_test(a_tick_before_its_time_does_nothing),
         cmocka_unit_test(a_leader_without_peers_has_nothing_to_tick),
+        cmocka_unit_test(a_silent_follower_is_probed_at_its_first_reply),
         cmocka_unit_test(leader_probes_past_unreadable_entries),
         cmocka_unit_test(unreadable_entry_of_the_own_term_is_retried),
         cmocka_unit_test(a_snapshot_beyond_the_log_proves_nothing),
