@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/peer/peer_dial.h"
+#include "broker/peer/peer_link.h"
 #include "broker/peer/peer_request.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"
@@ -100,6 +101,19 @@ static void finish(struct founding *founding)
     }
 }
 
+/* An earlier build named a sole controller as founder again after the loss of `meta`.  Such a
+ * directory has registered later than the first partitions. */
+static void publish(const struct founding *founding)
+{
+    struct broker *broker = founding->shard->broker;
+    uint64_t first_group_id = broker->directory.first_founded_group_id;
+    bool is_renewed = founding->founder_count == 1 && first_group_id != DATA_DIRECTORY_NO_LIMIT &&
+                      first_group_id > CLUSTER_FIRST_PARTITION_GROUP_ID;
+    broker->founding_id = founding->founders[0].directory_id;
+    broker->is_founder = founding_is_founder(founding) && !is_renewed;
+    atomic_store(&broker->knows_founders, true);
+}
+
 static void write_done(struct io_work *work)
 {
     struct founders_work *writing = container_of(work, struct founders_work, work);
@@ -111,6 +125,10 @@ static void write_done(struct io_work *work)
     memcpy(founding->founders, writing->founders, sizeof founding->founders);
     founding->founder_count = writing->founder_count;
     memory_free(writing);
+    publish(founding);
+    for (uint32_t i = 0; i < founding->peer_count && !founding->is_stopping; i++) {
+        peer_links_redial(founding->shard, founding->peers[i].last.broker_id, &(struct uuid){0});
+    }
     finish(founding);
 }
 
@@ -254,6 +272,7 @@ static void send_request(struct founding_peer *peer)
         .host = host,
         .port = port,
         .deadline_ns = io_now_ns(shard->loop) + RESPONSE_TIMEOUT_NS,
+        .asks_for_founders = true,
         .on_closed = client_closed,
         .context = peer,
     };
@@ -330,6 +349,9 @@ static void founding_new(struct broker_shard *shard)
     memcpy(founding->founders, directory->founders, sizeof founding->founders);
     founding->founder_count = directory->founder_count;
     shard->founding = founding;
+    if (founding->founder_count > 0) {
+        publish(founding);
+    }
 }
 
 void founding_start(struct founding *founding, void (*done)(void *context), void *context)

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "broker/config/listener_rules.h"
+#include "broker/controller/controller.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
 
@@ -66,7 +67,9 @@ static void describe_requests(const struct broker_shard *shard, struct peer_prof
 
 void peer_profile_own(const struct broker_shard *shard, struct peer_profile *profile)
 {
-    *profile = (struct peer_profile){.incarnation = shard->broker->incarnation};
+    *profile = (struct peer_profile){.incarnation = shard->broker->incarnation,
+                                     .origin = peer_origin_own(shard),
+                                     .is_sole_controller = controller_is_alone(shard)};
     snprintf(profile->build, sizeof profile->build, "%s", version_text());
     describe_admin(shard->config, profile);
     describe_features(shard, profile);

@@ -11,6 +11,7 @@ broker_sources += files(
   'peer_guard.c',
   'peer_link.c',
   'peer_mesh.c',
+  'peer_origin.c',
   'peer_presence.c',
   'peer_profile.c',
   'peer_request.c',

@@ -115,6 +115,30 @@ static bool check_error(struct peer_dial *dial, const struct peer_hello_response
     return true;
 }
 
+/* Returns false when the other broker is, or may become, part of another cluster.  Ends this
+ * process when it is a cluster of one in the place of a member of that cluster. */
+static bool check_origin(struct peer_dial *dial, const struct peer_profile *profile)
+{
+    const struct broker_shard *shard = dial->shard;
+    struct peer_origin own = peer_origin_own(shard);
+    dial->origin_verdict = peer_origin_compare(&own, &profile->origin);
+    if (dial->origin_verdict == PEER_ORIGIN_UNDECIDED && !dial->asks_for_founders) {
+        peer_dial_give_up(dial, "only one of the two brokers knows the founders", false);
+        return false;
+    }
+    if (dial->origin_verdict != PEER_ORIGIN_FOREIGN) {
+        return true;
+    }
+    if (profile->knows_caller && shard->metadata_is_loaded &&
+        cluster_broker_count(shard->metadata) == 1) {
+        broker_abandon_outdated(wire_string_from(
+            "this broker has founded a second cluster with the same name: to return to the first, "
+            "name its other brokers in controllers, and start with an empty data directory"));
+    }
+    fail(dial, "its cluster has the same name, but was founded separately");
+    return false;
+}
+
 /* Returns true when the data directories of the two brokers allow them to exchange messages. */
 static bool check_directories(struct peer_dial *dial, const struct peer_hello_response *response)
 {
@@ -193,8 +217,9 @@ static bool check_hello_response(struct peer_dial *dial, struct wire_cursor *cur
     dial->incarnation = response.incarnation;
     dial->directory_id = response.directory_id;
     dial->shard_count = response.shard_count;
-    return check_error(dial, &response) && check_directories(dial, &response) &&
-           check_generations(dial, &profile) && take_profile(dial, &profile);
+    return check_error(dial, &response) && check_origin(dial, &profile) &&
+           check_directories(dial, &response) && check_generations(dial, &profile) &&
+           take_profile(dial, &profile);
 }
 
 static bool take_hello_response(struct peer_dial *dial, const uint8_t *frame, size_t length)
@@ -205,7 +230,8 @@ static bool take_hello_response(struct peer_dial *dial, const uint8_t *frame, si
     wire_cursor_init(&cursor, frame, length, &arena);
     bool is_good = check_hello_response(dial, &cursor);
     arena_free(&arena);
-    peer_request_count(dial->shard, PEER_HELLO_TYPE, is_good, dial->greeted_ns);
+    bool is_failure = !is_good && dial->origin_verdict != PEER_ORIGIN_UNDECIDED;
+    peer_request_count(dial->shard, PEER_HELLO_TYPE, !is_failure, dial->greeted_ns);
     if (is_good) {
         dial->state = PEER_DIAL_READY;
         io_timer_stop(dial->shard->loop, &dial->timer);
@@ -324,6 +350,7 @@ void peer_dial_open(struct peer_dial *dial, uint32_t broker_id, const char *host
     dial->is_closed_by_us = false;
     dial->is_process_gone = false;
     dial->close_reason = NULL;
+    dial->origin_verdict = PEER_ORIGIN_COMPATIBLE;
     dial->state = PEER_DIAL_CONNECTING;
     struct io_connect_options options = {
         .host = dial->host,

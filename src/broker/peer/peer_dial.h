@@ -55,6 +55,8 @@ struct peer_dial {
     uint16_t port;
     uint32_t connect_ms;
     uint64_t greeted_ns;
+    bool asks_for_founders;                  /* the owner sets this: PEER_ORIGIN_UNDECIDED passes */
+    enum peer_origin_verdict origin_verdict; /* of the last attempt */
     /* Known from READY on. */
     struct uuid incarnation;
     struct uuid directory_id;

@@ -507,6 +507,11 @@ void peer_links_introduce(struct peer_links *links, uint32_t broker_id, struct w
     link->introduced_host[host.length] = '\0';
     link->introduced_port = port;
     ensure_link(links, broker_id);
+    /* A cluster of one calls a stranger back once, which may reveal the broker's real cluster. */
+    if (cluster_broker_count(links->shard->metadata) == 1 && link->dial.state == PEER_DIAL_CLOSED &&
+        !io_timer_is_running(&link->retry)) {
+        peer_dial_open(&link->dial, broker_id, link->introduced_host, port, CONNECT_MS);
+    }
 }
 
 void peer_links_spoken_to(struct peer_links *links, uint32_t broker_id)
@@ -584,15 +589,24 @@ struct redial {
     struct uuid incarnation;
 };
 
+/* Two brokers that refuse each other would otherwise answer each hello with the next one. */
+static bool keeps_backoff(const struct peer_link *link)
+{
+    enum peer_origin_verdict verdict = link->dial.origin_verdict;
+    return verdict == PEER_ORIGIN_FOREIGN ||
+           (verdict == PEER_ORIGIN_UNDECIDED && !link->links->shard->broker->knows_founders);
+}
+
 /* An open connection may lead to an earlier process: a broker that lost power did not close it, and
  * only a response would show that. */
 static void redial_link(struct peer_link *link, const struct uuid *incarnation)
 {
     struct io_loop *loop = link->links->shard->loop;
-    if (link->dial.state == PEER_DIAL_READY && !uuid_equal(&link->dial.incarnation, incarnation)) {
+    if (link->dial.state == PEER_DIAL_READY && !uuid_is_zero(incarnation) &&
+        !uuid_equal(&link->dial.incarnation, incarnation)) {
         link->backoff_ms = BACKOFF_MIN_MS;
         peer_dial_give_up(&link->dial, "another process has taken its place", true);
-    } else if (io_timer_is_running(&link->retry)) {
+    } else if (io_timer_is_running(&link->retry) && !keeps_backoff(link)) {
         io_timer_stop(loop, &link->retry);
         link->backoff_ms = BACKOFF_MIN_MS;
         link_dial(link);

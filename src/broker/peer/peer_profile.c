@@ -88,6 +88,11 @@ void peer_profile_write(const struct peer_profile *profile, struct wire_writer *
         .requests_count = (int32_t)profile->request_count,
         .generation = profile->generation,
         .caller_generation = profile->caller_generation,
+        .founding = (int8_t)profile->origin.founding,
+        .founding_id = profile->origin.founding_id,
+        .metadata_id = profile->origin.metadata_id,
+        .knows_caller = profile->knows_caller,
+        .is_sole_controller = profile->is_sole_controller,
     };
     broker_profile_record_encode(&message, BROKER_PROFILE_VERSION_MAX, writer);
 }
@@ -133,6 +138,9 @@ bool peer_profile_read(struct peer_profile *profile, struct wire_cursor *cursor)
         .admin_has_tls = message.admin_has_tls,
         .generation = message.generation,
         .caller_generation = message.caller_generation,
+        .origin = {(enum peer_founding)message.founding, message.founding_id, message.metadata_id},
+        .knows_caller = message.knows_caller,
+        .is_sole_controller = message.is_sole_controller,
         .request_count = (uint32_t)message.requests_count,
     };
     take_text(profile->build, sizeof profile->build, message.build);

@@ -12,6 +12,7 @@
 #define BROKER_PEER_PEER_PROFILE_H
 
 #include "base/version.h"
+#include "broker/peer/peer_origin.h"
 #include "cluster/feature.h"
 
 /* The client id with which a PeerHello asks for the profile.  Builds without profiles ignore it,
@@ -47,6 +48,9 @@ struct peer_profile {
      * -1: the build knows none. */
     int64_t generation;
     int64_t caller_generation;
+    struct peer_origin origin;
+    bool knows_caller;       /* its cluster has a broker with the caller's id */
+    bool is_sole_controller; /* its controllers name no other broker */
     uint32_t request_count;
     struct peer_request_versions requests[PEER_PROFILE_REQUESTS_MAX];
 };

@@ -167,6 +167,7 @@ struct peer_client *peer_client_open(struct broker_shard *shard,
                        ? options->deadline_ns
                        : io_now_ns(shard->loop) + options->timeout_ms * 1000000ull);
     peer_dial_init(&client->dial, shard, &client_handler);
+    client->dial.asks_for_founders = options->asks_for_founders;
     peer_dial_open(&client->dial, options->broker_id, options->host, options->port, CONNECT_MS);
     return client;
 }

@@ -30,6 +30,7 @@ struct peer_client_options {
     uint16_t port;
     uint64_t deadline_ns; /* all requests fail then; 0: each request has timeout_ms */
     uint32_t timeout_ms;
+    bool asks_for_founders;              /* as in struct peer_dial */
     void (*on_connected)(void *context); /* may be NULL */
     void (*on_closed)(void *context);    /* the last call, after the responses of all requests; the
                                             client is freed then */

@@ -66,6 +66,7 @@ static void respond_with_profile(struct request *request, const struct peer_hell
     if (asks_for_profile(request)) {
         struct peer_profile profile;
         peer_profile_own(shard, &profile);
+        profile.knows_caller = cluster_broker_find(shard->metadata, hello->broker_id) != NULL;
         profile.generation = (int64_t)atomic_load(&shard->broker->generation);
         profile.caller_generation =
             (int64_t)generations_find(&shard->generations, hello->broker_id, &hello->directory_id);

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * peer_origin.h -- tells apart clusters that have the same name, but were founded separately.
+ *
+ * Their logs have equal terms and indexes with different entries, which Raft would take for one
+ * history.  A broker founds such a second cluster when it has lost its disk, and its controllers
+ * name no other broker (docs/internals/design/identity.md).
+ *
+ * Locality: any shard.
+ */
+#ifndef BROKER_PEER_PEER_ORIGIN_H
+#define BROKER_PEER_PEER_ORIGIN_H
+
+#include "base/uuid.h"
+
+#include <stdbool.h>
+
+struct broker_shard;
+
+/* The values travel in BrokerProfile. */
+enum peer_founding {
+    PEER_FOUNDING_UNTOLD,  /* an earlier build */
+    PEER_FOUNDING_PENDING, /* the broker does not know the founders yet */
+    PEER_FOUNDING_JOINED,
+    PEER_FOUNDING_FOUNDER, /* its log began with this list of founders */
+};
+
+/* A zero id is unknown. */
+struct peer_origin {
+    enum peer_founding founding;
+    struct uuid founding_id; /* the directory id of the first founder */
+    struct uuid metadata_id; /* the cluster id for clients, which a config may have chosen */
+};
+
+enum peer_origin_verdict {
+    PEER_ORIGIN_COMPATIBLE,
+    PEER_ORIGIN_UNDECIDED, /* one broker has founders, and the other may still get different ones */
+    PEER_ORIGIN_FOREIGN,
+};
+
+struct peer_origin peer_origin_own(const struct broker_shard *shard);
+enum peer_origin_verdict peer_origin_compare(const struct peer_origin *one,
+                                             const struct peer_origin *other);
+
+#endif
