@@ -10,7 +10,7 @@
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
 #include "broker/reconcile/reconciler.h"
-#include "broker/route/leader_table.h"
+#include "broker/route/leader_feed.h"
 #include "broker/state/broker_process.h"
 #include "replica/group_vote.h"
 
@@ -170,6 +170,7 @@ static void count_partition(struct vote_census *census, const struct broker_shar
     if (!is_on_shard(shard, partition, &position)) {
         return;
     }
+    census->leaderless += leader_feed_lacks_leader(shard, partition->raft_group_id);
     bool is_settled = partition->states[position] == CLUSTER_REPLICA_SETTLED;
     enum vote_state state =
         is_settled ? state_of(shard, partition->raft_group_id, start->first_new_group_id)

@@ -43,6 +43,7 @@ struct vote_census {
     uint32_t lost;
     char lost_topic[CLUSTER_TOPIC_NAME_BYTES_MAX + 1]; /* the first partition; "": none */
     uint32_t lost_partition;
+    uint32_t leaderless; /* partitions whose leader this broker does not know */
 };
 
 /* The metadata of a shard when this process loaded it; zeroed until then. */

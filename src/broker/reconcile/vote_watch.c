@@ -8,6 +8,7 @@
 #include "base/trace.h"
 #include "broker/peer/peer_link.h"
 #include "broker/reconcile/reconciler.h"
+#include "broker/route/leader_feed.h"
 #include "broker/state/broker_process.h"
 
 #include <inttypes.h>
@@ -28,6 +29,7 @@ struct vote_watch {
     uint64_t count_again_ns;
     struct vote_census_start start;
     uint64_t lost_logged_ns; /* 0: never */
+    uint64_t announce_ns;    /* of the partitions without a leader; 0: there are none */
     /* For the log lines of shard 0. */
     uint64_t missing_since_ns; /* 0: no vote is missing */
     uint64_t logged_ns;        /* 0: never */
@@ -168,6 +170,20 @@ static void log_lost(struct vote_watch *watch, const struct vote_census *census)
 
 /* ---- Counting ---- */
 
+/* An ordinary election ends before the first announcement. */
+static void announce_leaderless(struct vote_watch *watch, const struct vote_census *census)
+{
+    uint64_t now_ns = io_now_ns(watch->shard->loop);
+    if (census->leaderless == 0) {
+        watch->announce_ns = 0;
+    } else if (now_ns >= watch->announce_ns) {
+        if (watch->announce_ns != 0) {
+            leader_feed_announce_leaderless(watch->shard);
+        }
+        watch->announce_ns = now_ns + COUNT_NS;
+    }
+}
+
 static void count_own(struct vote_watch *watch)
 {
     struct broker_shard *shard = watch->shard;
@@ -182,6 +198,7 @@ static void count_own(struct vote_watch *watch)
             shard->reconciler); /* starts the replicas, which then ask for their votes */
     }
     log_lost(watch, &census);
+    announce_leaderless(watch, &census);
     watch->count_again_ns = io_now_ns(shard->loop) +
                             (is_known && without + census.behind == 0 ? COUNT_NS : COUNT_AGAIN_NS);
 }

@@ -127,6 +127,15 @@ static struct buf *announcement(struct leader_news *news, uint32_t count)
     return peer_request_frame_take(&writer);
 }
 
+static void announce_to_all(struct broker_shard *shard, struct leader_news *news, uint32_t count)
+{
+    if (count > 0) {
+        struct buf *frame = announcement(news, count);
+        peer_links_send(shard->links, frame);
+        buf_release(frame);
+    }
+}
+
 static void announce_own(struct leader_feed *feed)
 {
     uint32_t count = 0;
@@ -135,11 +144,7 @@ static void announce_own(struct leader_feed *feed)
             feed->news[count++] = feed->news[i];
         }
     }
-    if (count > 0) {
-        struct buf *frame = announcement(feed->news, count);
-        peer_links_send(feed->shard->links, frame);
-        buf_release(frame);
-    }
+    announce_to_all(feed->shard, feed->news, count);
 }
 
 static void end_of_turn(struct broker_shard *shard)
@@ -256,6 +261,54 @@ void leader_feed_announce(struct leader_feed *feed, uint32_t broker_id)
             count = 0;
         }
     } while (group != NULL);
+    memory_free(news);
+}
+
+/* ---- Partitions without a leader ---- */
+
+bool leader_feed_lacks_leader(const struct broker_shard *shard, uint64_t raft_group_id)
+{
+    uint32_t leader = 0;
+    uint64_t term = 0;
+    (void)leader_table_get(shard->leaders, raft_group_id, &leader, &term);
+    return leader == 0 || (leader == shard->broker_id &&
+                           !replica_group_is_running(shard->replicas, raft_group_id));
+}
+
+static bool is_leaderless_here(const struct broker_shard *shard,
+                               const struct cluster_partition *partition)
+{
+    return replica_shard_of_group(partition->raft_group_id, shard->broker->shard_count) ==
+               broker_shard_id(shard) &&
+           cluster_partition_find_replica(partition, shard->broker_id, &(uint32_t){0}) &&
+           leader_feed_lacks_leader(shard, partition->raft_group_id);
+}
+
+void leader_feed_announce_leaderless(struct broker_shard *shard)
+{
+    struct leader_news *news = memory_allocate(ANNOUNCED_AT_ONCE_MAX * sizeof *news);
+    const struct cluster_topic *topic = NULL;
+    size_t position = 0;
+    uint32_t count = 0;
+    while ((topic = cluster_topic_next(shard->metadata, &position)) != NULL) {
+        for (uint32_t i = 0; i < topic->partition_count; i++) {
+            if (!is_leaderless_here(shard, &topic->partitions[i])) {
+                continue;
+            }
+            struct leader_news *none = &news[count++];
+            uint32_t leader = 0;
+            *none = (struct leader_news){.raft_group_id = topic->partitions[i].raft_group_id};
+            (void)leader_table_get(shard->leaders, none->raft_group_id, &leader, &none->term);
+            if (leader != 0) { /* the replica here has failed while it led */
+                add(shard->leader_feed, none);
+            }
+            if (count == ANNOUNCED_AT_ONCE_MAX) {
+                announce_to_all(shard, news, count);
+                count = 0;
+            }
+        }
+    }
+    announce_to_all(shard, news, count);
     memory_free(news);
 }
 

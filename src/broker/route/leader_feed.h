@@ -25,6 +25,12 @@ extern const struct shard_service leader_feed_service;
 /* Announces all groups that this shard leads to a broker that has just connected. */
 void leader_feed_announce(struct leader_feed *feed, uint32_t broker_id);
 
+/* Returns true when this broker does not lead a group of this shard, and knows no other leader. */
+bool leader_feed_lacks_leader(const struct broker_shard *shard, uint64_t raft_group_id);
+/* Tells all brokers so for the partitions that are assigned here.  A broker without a replica
+ * would otherwise name the last leader for as long as no other one is elected. */
+void leader_feed_announce_leaderless(struct broker_shard *shard);
+
 struct leader_news {
     uint64_t raft_group_id;
     uint64_t term;

@@ -16,7 +16,7 @@ struct leader_table {
 
 struct leader_entry {
     uint64_t term;   /* the newest term that had a leader */
-    uint32_t leader; /* 0: a replica here has lost it */
+    uint32_t leader; /* 0: a replica here has lost it, or it has denied leading */
     uint32_t last;   /* the leader of that term */
     uint32_t in_sync_count;
     uint32_t *in_sync; /* broker ids; NULL: not announced */

@@ -45,11 +45,41 @@ static int recommission(struct admin_client *admin, void *context)
 
 /* ---- Progress ---- */
 
+static bool has_replica_on(const struct admin_partition *partition, long long broker_id)
+{
+    for (int32_t i = 0; i < partition->replicas.count; i++) {
+        if (partition->replicas.ids[i] == broker_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only a leader can move a replica.  Returns true after naming a partition that has none. */
+static bool report_leaderless(struct admin_client *admin, long long broker_id)
+{
+    if (!admin_reload(admin)) {
+        return false;
+    }
+    for (int32_t i = 0; i < admin->partition_count; i++) {
+        const struct admin_partition *partition = &admin->partitions[i];
+        if (partition->leader < 0 && has_replica_on(partition, broker_id)) {
+            fprintf(stderr,
+                    "broker %lld: waiting for partitions without a leader, such as %s-%d; start "
+                    "their brokers, or delete the topics of which no copy is left\n",
+                    broker_id, tool_shown(partition->topic->name), partition->index);
+            return true;
+        }
+    }
+    return false;
+}
+
 static int follow(const struct tool_options *options, long long broker_id)
 {
     long long shown = -1;
     struct admin_http_error reason;
-    for (int missed = 0;; progress_pause(POLL_MS)) {
+    bool is_reported = false;
+    for (int missed = 0, polls = 1;; polls++, progress_pause(POLL_MS)) {
         json_t *view = cluster_view(options, &reason);
         if (view == NULL && reason.is_refusal) {
             return tool_fail("broker %lld is leaving, but its progress cannot be shown: %s",
@@ -74,6 +104,9 @@ static int follow(const struct tool_options *options, long long broker_id)
         if (stays) {
             return tool_fail("broker %lld stays in the cluster: its removal was cancelled",
                              broker_id);
+        }
+        if (!is_reported && polls % MISSED_POLLS_REPORTED == 0) {
+            is_reported = report_leaderless(options->admin, broker_id);
         }
     }
 }

@@ -9,6 +9,7 @@
  */
 #include "broker/api/api.h"
 #include "broker/route/leader_feed.h"
+#include "broker/state/broker_shard.h"
 #include "wire/announce_leaders.h"
 
 static void take_in_sync(const struct announce_leaders_request_group *group,
@@ -17,6 +18,16 @@ static void take_in_sync(const struct announce_leaders_request_group *group,
     for (int32_t i = 0; i < group->in_sync_count && i < RAFT_MEMBERS_MAX; i++) {
         in_sync->broker_ids[in_sync->count++] = group->in_sync[i];
     }
+}
+
+/* The sender does not lead the group.  Returns false unless this broker believed that it did. */
+static bool take_denial(const struct request *request, uint64_t raft_group_id,
+                        struct leader_news *news)
+{
+    uint32_t leader = 0;
+    *news = (struct leader_news){.raft_group_id = raft_group_id};
+    return leader_table_get(request->shard->leaders, raft_group_id, &leader, &news->term) &&
+           leader == request->peer_broker_id;
 }
 
 void api_announce_leaders(struct request *request, struct announce_leaders_request *body)
@@ -34,6 +45,8 @@ void api_announce_leaders(struct request *request, struct announce_leaders_reque
                                                .term = (uint64_t)group->term,
                                                .leader = group->leader_id};
             take_in_sync(group, &news[count++].in_sync);
+        } else if (group->raft_group_id > 0 && group->leader_id == 0) {
+            count += take_denial(request, (uint64_t)group->raft_group_id, &news[count]);
         }
     }
     leader_feed_spread(request->shard, news, count);
