@@ -24,7 +24,13 @@ void cluster_plan_delete_topic(const struct cluster_metadata *metadata, const st
                     "subjects instead");
         return;
     }
-    struct topic_deleted_record deleted = {.topic_id = *id};
+    cluster_plan_delete_lost_topic(topic, record, problem);
+}
+
+void cluster_plan_delete_lost_topic(const struct cluster_topic *topic, struct wire_writer *record,
+                                    struct cluster_problem *problem)
+{
+    struct topic_deleted_record deleted = {.topic_id = topic->id};
     cluster_record_begin(record, CLUSTER_RECORD_TOPIC_DELETED);
     topic_deleted_record_encode(&deleted, CLUSTER_RECORD_VERSION, record);
     plan_accept(problem);
