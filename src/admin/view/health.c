@@ -58,6 +58,8 @@ enum problem {
     OBJECTS_LOST,
     QUEUE_STALLED,
     DELAY_STALLED,
+    SOLE_CONTROLLER,
+    FEW_INTERNAL_REPLICAS,
 };
 
 #define MAKE_ROOM                                                                                  \
@@ -153,6 +155,10 @@ static const struct problem_row {
     [DELAY_STALLED] = {"delay_topic_stalled", false,
                        "The messages go on once the cause is mended; `flotilla topic describe` "
                        "shows the target."},
+    [SOLE_CONTROLLER] = {"sole_controller", false,
+                         "Add the other brokers to its key controllers, and restart it."},
+    [FEW_INTERNAL_REPLICAS] = {"internal_topic_lacks_replicas", false,
+                               "Raise the number with `flotilla topic reassign TOPIC -r NUMBER`."},
 };
 
 struct findings {
@@ -440,6 +446,28 @@ static void check_delay_topics(struct findings *findings, const struct filtered_
     }
 }
 
+/* Names the risks that a cluster keeps from the time when it was smaller.  A second replica alone
+ * survives no failure, so it is not asked for. */
+static void check_growth(struct findings *findings, const struct cluster_view *view)
+{
+    for (size_t i = 0; i < view->broker_count; i++) {
+        if (view->brokers[i].is_sole_controller && view->broker_count > 1) {
+            add_problem(findings, SOLE_CONTROLLER,
+                        "Broker %u would found a second cluster if it lost its disk.",
+                        view->brokers[i].id);
+        }
+    }
+    for (size_t i = 0; i < view->topic_count; i++) {
+        const struct view_topic *topic = &view->topics[i];
+        uint32_t wanted = topic->new_replication_factor;
+        if (topic->replication_factor < wanted && wanted > 2 && wanted <= view->broker_count) {
+            add_problem(findings, FEW_INTERNAL_REPLICAS,
+                        "The internal topic %s has %u replica%s, and should have %u.", topic->name,
+                        topic->replication_factor, plural(topic->replication_factor), wanted);
+        }
+    }
+}
+
 void health_judge(const struct filtered_view *filtered, json_t *document)
 {
     const struct cluster_view *view = filtered->view;
@@ -471,6 +499,7 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
     const char *status = json_array_size(findings.problems) > 0 ? "warning" : "ok";
     check_queues(&findings, filtered);
     check_delay_topics(&findings, filtered);
+    check_growth(&findings, view);
     json_object_set_new(document, "status",
                         json_string(findings.critical_count > 0 ? "critical" : status));
     json_object_set_new(document, "problems", findings.problems);

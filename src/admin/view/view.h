@@ -54,6 +54,7 @@ struct view_broker {
     bool is_starting; /* also when the mark of a drain hides that verdict */
     enum fitness fitness;
     bool is_too_old; /* for reports */
+    bool is_sole_controller;
     int16_t report_version;
     int16_t lag_version; /* of MeasureLag */
     int64_t replicas;
@@ -121,6 +122,7 @@ struct view_topic {
     const char *name;
     bool is_internal;
     uint32_t replication_factor;
+    uint32_t new_replication_factor; /* if this internal topic were created now; else 0 */
     int64_t insync_replicas_min;
     int64_t retention_ms;
     int64_t retention_bytes;

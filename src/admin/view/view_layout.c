@@ -11,6 +11,7 @@
 #include "broker/api/topic/partition_status.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/own_profile.h"
+#include "broker/coordinator/coordinator_kind.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_profile.h"
@@ -41,6 +42,7 @@ static void lay_profile(struct cluster_view *view, struct view_broker *broker,
     broker->admin = profile->admin_port != 0
                         ? keep_address(view, profile->admin_host, profile->admin_port)
                         : NULL;
+    broker->is_sole_controller = profile->is_sole_controller;
     broker->is_too_old = !peer_profile_serves(profile, SURVEY_BROKER_TYPE, 0);
     broker->report_version =
         peer_profile_highest(profile, SURVEY_BROKER_TYPE, SURVEY_BROKER_VERSION_MAX);
@@ -126,6 +128,18 @@ static const char *override_text(struct cluster_view *view, const struct topic_c
     return value != NULL ? view_text(&view->arena, wire_string_from(value)) : NULL;
 }
 
+static uint32_t new_replication_factor(const struct broker_shard *shard,
+                                       const struct cluster_topic *topic)
+{
+    const struct internal_topic *internal =
+        internal_topic_of(wire_string_from(topic->name), &topic->id);
+    struct create_topics_request_creatable_topic shape = {0};
+    if (internal != NULL) {
+        coordinator_kind_shape(shard, internal->id, &shape);
+    }
+    return (uint32_t)shape.replication_factor;
+}
+
 static void lay_topic(const struct broker_shard *shard, struct cluster_view *view,
                       const struct cluster_topic *known, uint32_t spreadable)
 {
@@ -136,6 +150,7 @@ static void lay_topic(const struct broker_shard *shard, struct cluster_view *vie
         .name = keep(view, known->name),
         .is_internal = known->is_internal,
         .replication_factor = cluster_partition_replication_factor(&known->partitions[0]),
+        .new_replication_factor = new_replication_factor(shard, known),
         .insync_replicas_min =
             strtoll(effective_config_text(shard, config, "min.insync.replicas"), NULL, 10),
         .retention_ms = strtoll(effective_config_text(shard, config, "retention.ms"), NULL, 10),

@@ -1,0 +1,127 @@
+"""A cluster has grown from one broker, which then loses its disk."""
+import pytest
+from cluster import wait_for
+
+SECOND_CLUSTER = "has founded a second cluster"
+FOREIGN = "was founded separately"
+
+
+def problems(broker):
+    return [(row["code"], row["text"]) for row in broker.status("/v1/health")["problems"]]
+
+
+def name_controllers(cluster, *numbers):
+    cluster.extra["controllers"] = [f"{n}@127.0.0.1:{cluster.brokers[n].peer_port}" for n in numbers]
+
+
+def found(cluster):
+    name_controllers(cluster, 1)
+    cluster.brokers[1].start()
+    cluster.wait_until_ready()
+    return cluster
+
+
+def grow(cluster):
+    for broker in cluster.brokers.values():
+        if not broker.is_running():
+            broker.start()
+    cluster.wait_until_ready()
+    cluster.create_topic("orders", replication=3)
+    cluster.tool("produce", "orders", "-v", "old")
+    cluster.tool("cluster", "may-stop", 1, "--allow-unreplicated", "--wait", "1m")
+    return cluster
+
+
+def check_orders(cluster):
+    cluster.wait_until_ready()
+    cluster.tool("topic", "reassign", "orders", "--replicas", 1, "--wait")
+    assert cluster.tool("consume", "orders", "--exit").stdout == "old\n"
+
+
+@pytest.mark.parametrize("config", [{}, {"founding_cluster_id": "MkU3OEVBNTcwNTJENDM2Qg"}], ids=["random id", "chosen id"])
+def test_a_second_cluster_does_not_merge_with_the_first(make_cluster, config):
+    cluster = grow(found(make_cluster(tls=False, **config)))
+    first, *others = cluster.brokers.values()
+    for broker in others:
+        broker.pause()
+    first.replace_disk()
+    wait_for(first.is_ready, "the second cluster")
+    cluster.tool("topic", "create", "orders", "-r", 1, "-b", first.kafka)
+    cluster.tool("produce", "orders", "-v", "new", "-b", first.kafka)
+    for broker in others:
+        broker.kill()
+        broker.start()
+    assert first.ended() == 3
+    assert first.log_has(SECOND_CLUSTER)
+
+    name_controllers(cluster, 1, 2, 3)
+    first.start()
+    assert first.ended() == 3
+    first.replace_disk()
+    check_orders(cluster)
+
+
+def test_a_stray_broker_neither_joins_nor_ends_a_cluster_of_one(make_cluster):
+    cluster = make_cluster(size=2, tls=False)
+    first, stray = cluster.brokers.values()
+    name_controllers(cluster, 2)
+    stray.start()
+    cluster.wait_until_ready()
+    stray.stop()
+    found(cluster)
+    stray.start()
+    for broker in first, stray:
+        broker.wait_for_log(FOREIGN)
+        assert len(broker.status("/v1/cluster")["brokers"]) == 1
+
+
+def test_the_first_broker_stays_a_member_without_its_meta(make_cluster):
+    cluster = grow(found(make_cluster(tls=False)))
+    first = cluster.brokers[1]
+    first.stop()
+    (first.directory / "meta").unlink()
+    first.start()
+    cluster.wait_until_ready()
+    cluster.brokers[2].replace_disk()  # gets the new list of founders
+    cluster.wait_until_ready()
+    check_orders(cluster.kill_and_restart())
+    assert FOREIGN not in cluster.all_logs()
+
+
+@pytest.fixture
+def with_schema(make_cluster, tmp_path):
+    cluster = found(make_cluster(tls=False, registry=True))
+    (tmp_path / "schema.avsc").write_text('"string"')
+    cluster.register = lambda: cluster.tool("schema", "register", "orders-value", tmp_path / "schema.avsc",
+                                            "--registry", f"http://{cluster.brokers[1].registry}")
+    cluster.register()
+    wait_for(lambda: not problems(cluster.brokers[1]), "a healthy broker")
+    return grow(cluster)
+
+
+def test_health_names_the_risks_until_their_remedies(with_schema):
+    cluster = with_schema
+    for broker in cluster.brokers.values():
+        wait_for(lambda broker=broker: problems(broker) == [
+            ("sole_controller", "Broker 1 would found a second cluster if it lost its disk."),
+            ("internal_topic_lacks_replicas", "The internal topic _schemas has 1 replica, and should have 3.")], "both risks")
+    cluster.tool("cluster", "health", "--wait", "1m")
+    cluster.tool("topic", "reassign", "_schemas", "-r", 3, "--wait")
+    name_controllers(cluster, 1, 2, 3)
+    cluster.brokers[1].stop()
+    cluster.brokers[1].start()
+    wait_for(lambda: not problems(cluster.brokers[2]), "no risk")
+
+
+def test_only_a_lost_topic_of_the_registry_can_be_deleted(with_schema):
+    def delete():
+        return cluster.tool("topic", "delete", "_schemas", check=False)
+
+    cluster = with_schema
+    assert "a policy of the cluster forbids" in delete().stderr
+    cluster.brokers[1].stop()
+    assert "a policy of the cluster forbids" in delete().stderr
+    name_controllers(cluster, 1, 2, 3)
+    cluster.brokers[1].replace_disk()
+    wait_for(lambda: delete().returncode == 0, "the deletion", pause_seconds=0.5)
+    cluster.register()
