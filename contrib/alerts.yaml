@@ -108,7 +108,7 @@ groups:
           summary: "Flushes of {{ $labels.instance }} take more than 100 ms."
 
       - alert: FlotillaDataDamaged
-        expr: increase(flotilla_scrub_damage_found_total[1d]) + increase(flotilla_corrupt_reads_total[1d]) > 0
+        expr: increase(flotilla_scrub_damage_found_total[1d]) + increase(flotilla_corrupt_reads_total[1d]) > 0 or increase(flotilla_replicas_quarantined_total[1d]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has found damaged data."

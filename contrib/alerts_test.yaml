@@ -199,12 +199,16 @@ tests:
       - {series: 'flotilla_scrub_damage_found_total{job="flotilla",instance="b"}', values: 7+0x90}
       - {series: 'flotilla_corrupt_reads_total{job="flotilla",instance="a"}', values: 0+0x90}
       - {series: 'flotilla_corrupt_reads_total{job="flotilla",instance="b"}', values: 7+0x90}
+      - {series: 'flotilla_replicas_quarantined_total{job="flotilla",instance="b"}', values: 7+0x90}
+      - {series: 'flotilla_replicas_quarantined_total{job="flotilla",instance="c"}', values: 0 0 _ 1x87}
     alert_rule_test:
       - alertname: FlotillaDataDamaged
         eval_time: 5m
         exp_alerts:
           - exp_labels: {job: flotilla, severity: warning, instance: "a"}
             exp_annotations: {summary: "a has found damaged data."}
+          - exp_labels: {job: flotilla, severity: warning, instance: "c"}
+            exp_annotations: {summary: "c has found damaged data."}
 
   - interval: 1m
     input_series:
