@@ -49,6 +49,7 @@ class Fleet:
         self.packages = "/old"
         self.brokers = {}  # by id
         self.last_id = 0
+        self.controllers = {}  # for each one of the manual, the broker in its place
         stack.enter_context(contextlib.closing(Network(MACHINES_MAX))).enter()
         self.bucket = stack.enter_context(Minio(directory / "bucket", Network.host(network.OPERATOR)))
         self.operator = stack.enter_context(contextlib.closing(Host(debian, directory, network.CLIENTS)))
@@ -84,7 +85,8 @@ class Fleet:
         broker.type(adapted(CONFIGURE.blocks[1], {"broker1": f"broker{broker.number}"}))
 
     def write_config(self, broker):
-        config = adapted(CONFIGURE.blocks[2], {"listeners:\n": f"listeners:\n{REGISTRY_LISTENER}"})
+        config = adapted(CONFIGURE.blocks[2], {"listeners:\n": f"listeners:\n{REGISTRY_LISTENER}"} | {
+            f"{old}@{Network.host(old)}": f"{new}@{Network.host(new)}" for old, new in self.controllers.items()})
         broker.write("/etc/flotilla/flotilla.yaml", "".join([
             adapted(config, {"broker_id: 1": f"broker_id: {broker.number}", "broker1": f"broker{broker.number}",
                              "address: 10.1.0.1": f"address: {broker.address}"}),
@@ -92,6 +94,11 @@ class Fleet:
                 "s3://my-bucket/orders-cluster": self.bucket.url, "https://s3.eu-central-1.amazonaws.com": self.bucket.endpoint,
                 "eu-central-1": self.bucket.region}),
             f"rack: {broker.rack}\n", KEYS, KEYS_AFTER_UPGRADE if self.packages == "/new" else ""]))
+
+    def replace_controller(self, old, new):
+        self.controllers = {place: new.number if number == old.number else number for place, number in self.controllers.items()}
+        for broker in self.brokers.values():
+            self.write_config(broker)
 
     def scrap(self, broker):
         del self.brokers[broker.number]

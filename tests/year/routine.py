@@ -27,6 +27,7 @@ def wait_until_ready(broker):
 
 
 def found(fleet):
+    fleet.controllers = {number: number for number in (1, 2, 3)}
     for broker in [fleet.new_machine(number) for number in FIRST_BROKERS]:
         wait_until_ready(broker)
     fleet.operator.type(CONFIGURE.blocks[3])

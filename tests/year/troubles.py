@@ -41,10 +41,13 @@ def lose_a_rack_for_a_while(year):
 def lose_a_rack_for_good(year):
     fleet = year.fleet
     with year.event("loss of a rack"):
+        successors = {}
         for broker in cut_power(year):
-            successor = routine.new_broker(fleet, fleet.last_id + 3)
+            successor = successors[broker] = routine.new_broker(fleet, fleet.last_id + 3)
             fleet.operator.type(adapted(Section("OPERATING", "Replace a broker").blocks[0], {"4": successor.number, "3": broker.number}))
             fleet.scrap(broker)
+        for broker, successor in successors.items():
+            fleet.replace_controller(broker, successor)
         year.alerts.scrape(fleet.brokers.values())
 
 
