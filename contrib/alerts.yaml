@@ -163,8 +163,8 @@ groups:
           summary: "The schedule has missed a back-up."
 
       - alert: FlotillaArchiveFails
-        expr: increase(flotilla_archive_failures_total[15m]) > 0.5 * increase(flotilla_archive_requests_total[15m])
-        for: 5m
+        expr: increase(flotilla_archive_failures_total[10m]) > 0.5 * increase(flotilla_archive_requests_total[10m])
+        for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Most {{ $labels.operation }} requests of {{ $labels.instance }} to the archive fail."

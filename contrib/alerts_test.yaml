@@ -306,10 +306,13 @@ tests:
       - {series: 'flotilla_archive_failures_total{job="flotilla",instance="a",operation="put"}', values: 0+4x90}
       - {series: 'flotilla_archive_requests_total{job="flotilla",instance="a",operation="get"}', values: 0+100x90}
       - {series: 'flotilla_archive_failures_total{job="flotilla",instance="a",operation="get"}', values: 0+1x90}
+      # One failure of a rare operation fires nothing.
+      - {series: 'flotilla_archive_requests_total{job="flotilla",instance="a",operation="delete"}', values: 0 1x89}
+      - {series: 'flotilla_archive_failures_total{job="flotilla",instance="a",operation="delete"}', values: 0 1x89}
     alert_rule_test:
-      - {alertname: FlotillaArchiveFails, eval_time: 4m, exp_alerts: []}
+      - {alertname: FlotillaArchiveFails, eval_time: 9m, exp_alerts: []}
       - alertname: FlotillaArchiveFails
-        eval_time: 8m
+        eval_time: 11m
         exp_alerts:
           - exp_labels: {job: flotilla, severity: warning, instance: "a", operation: put}
             exp_annotations: {summary: "Most put requests of a to the archive fail."}

@@ -54,6 +54,10 @@ class Alerts:
     def firing(self):
         return self.labels('ALERTS{alertstate="firing"}', "alertname")
 
+    def active(self):
+        """Returns the alerts that fire or are pending."""
+        return self.labels("ALERTS", "alertname")
+
     def take_fired(self):
         """Returns the alerts that have fired at any time since the call before."""
         begin, self.seen_until = self.seen_until, time.time()

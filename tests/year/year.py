@@ -40,7 +40,7 @@ class Year:
         self.expected = set(may_fire)
         yield
         self.fleet.tool("cluster", "health", "--wait", "4m")
-        self.wait_until_none(self.alerts.firing, "the end of the alerts")
+        self.wait_until_none(lambda: self.alerts.active() & self.expected or self.alerts.firing(), "the end of the alerts")
         fired = self.alerts.take_fired()
         report(f"  alerts: {', '.join(sorted(fired)) or 'none'}")
         assert fired <= self.expected, f"{name} has fired {fired - self.expected}"
