@@ -16,10 +16,10 @@ PROXIES = {name: value for name, value in os.environ.items() if name.lower().end
 UNSHARE = ["unshare", "--mount", "--pid", "--uts", "--ipc", "--kill-child"]
 
 
-def run(*command, status=0, **options):
+def run(*command, status=0, seconds_max=COMMAND_SECONDS_MAX, **options):
     """Returns the output of a command that must end with this status; None allows any."""
     done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          text=True, timeout=COMMAND_SECONDS_MAX, check=False, **options)
+                          text=True, timeout=seconds_max, check=False, **options)
     assert status in (None, done.returncode), f"{command[-1]}: status {done.returncode}\n{done.stdout[-4000:]}"
     return done.stdout.strip()
 
@@ -76,14 +76,14 @@ class Machine:
         self.path(name).parent.mkdir(parents=True, exist_ok=True)
         self.path(name).write_text(text)
 
-    def run(self, script, status=0, is_online=False):
+    def run(self, script, status=0, is_online=False, **options):
         """Runs a script as root.  Only apt needs is_online; all else sees the machine's network alone."""
         network = [] if is_online else ["--net"]
         if self.first_pid is None:
             way = [*UNSHARE, *network, ENTER, self.root]
         else:
             way = ["nsenter", f"--target={self.first_pid}", "--mount", "--pid", "--uts", "--ipc", *network]
-        return run(*way, "sh", "-ec", script, status=status, env=ENVIRONMENT | (PROXIES if is_online else {}))
+        return run(*way, "sh", "-ec", script, status=status, env=ENVIRONMENT | (PROXIES if is_online else {}), **options)
 
     def apt(self, arguments):
         return self.run(f"apt-get -y {arguments}", is_online=True)
