@@ -363,9 +363,6 @@ void cluster_plan_create_topic(const struct cluster_metadata *metadata,
                                struct wire_writer *record, struct cluster_problem *problem);
 void cluster_plan_delete_topic(const struct cluster_metadata *metadata, const struct uuid *id,
                                struct wire_writer *record, struct cluster_problem *problem);
-/* Accepts the registry's topic too. */
-void cluster_plan_delete_lost_topic(const struct cluster_topic *topic, struct wire_writer *record,
-                                    struct cluster_problem *problem);
 /* partition_count is the new total.  assignments is empty, or has one entry for each new partition
  * in order, whose partition field is ignored. */
 void cluster_plan_create_partitions(const struct cluster_metadata *metadata, const char *name,

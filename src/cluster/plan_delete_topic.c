@@ -24,13 +24,7 @@ void cluster_plan_delete_topic(const struct cluster_metadata *metadata, const st
                     "subjects instead");
         return;
     }
-    cluster_plan_delete_lost_topic(topic, record, problem);
-}
-
-void cluster_plan_delete_lost_topic(const struct cluster_topic *topic, struct wire_writer *record,
-                                    struct cluster_problem *problem)
-{
-    struct topic_deleted_record deleted = {.topic_id = topic->id};
+    struct topic_deleted_record deleted = {.topic_id = *id};
     cluster_record_begin(record, CLUSTER_RECORD_TOPIC_DELETED);
     topic_deleted_record_encode(&deleted, CLUSTER_RECORD_VERSION, record);
     plan_accept(problem);

@@ -13,7 +13,6 @@
 #include "broker/api/audit.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/metadata_write.h"
-#include "broker/peer/live_brokers.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/delete_topics.h"
@@ -114,30 +113,12 @@ static enum wire_error authorize(struct metadata_write *write, uint32_t position
                          : WIRE_ERROR_NONE;
 }
 
-/* Returns true when the topic has a single replica, whose broker runs on a newer data directory and
- * does not lead it. */
-static bool is_lost(const struct broker_shard *shard, const struct cluster_topic *topic)
-{
-    const struct cluster_partition *partition = &topic->partitions[0];
-    uint32_t broker_id = partition->replicas[0];
-    return topic->partition_count == 1 && partition->replica_count == 1 &&
-           broker_is_live(shard, broker_id) && broker_fitness(shard, broker_id) == FITNESS_FIT &&
-           partition->raft_group_id <
-               cluster_broker_find(shard->metadata, broker_id)->first_founded_group_id &&
-           topic_place_leader(shard, partition->raft_group_id).id < 0;
-}
-
 static void delete_topics_plan(struct metadata_write *write, uint32_t position,
                                struct metadata_plan *plan)
 {
     const struct cluster_metadata *metadata = write->request->shard->metadata;
     const struct uuid *id = &container_of(write, struct deletion, write)->items[position].topic_id;
-    const struct cluster_topic *topic = cluster_topic_find_id(metadata, id);
-    if (topic != NULL && is_lost(write->request->shard, topic)) {
-        cluster_plan_delete_lost_topic(topic, &plan->record, &plan->problem);
-    } else {
-        cluster_plan_delete_topic(metadata, id, &plan->record, &plan->problem);
-    }
+    cluster_plan_delete_topic(metadata, id, &plan->record, &plan->problem);
     if (plan->problem.error == WIRE_ERROR_NONE) {
         plan->partition_count = cluster_topic_find_id(metadata, id)->partition_count;
     }
