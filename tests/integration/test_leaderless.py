@@ -1,4 +1,5 @@
 """Every broker reports a partition without a leader, also while its last leader runs."""
+import shutil
 import subprocess
 
 from cluster import BUILD, wait_for
@@ -46,3 +47,28 @@ def test_a_decommission_names_the_partition_that_holds_it_up(make_cluster, tmp_p
             wait_for(lambda: tool.poll() == 0, "the end of the decommission")
         finally:
             tool.kill()
+
+
+def test_the_only_replica_returns_from_a_copy_with_a_lower_term(make_cluster, tmp_path):
+    cluster = make_cluster(tls=False).start()
+    third = cluster.brokers[3]
+    create_on(cluster, "single", [3])
+    write(cluster, "single")
+    folder = third.directory / "groups" / "1001"
+    third.stop()
+    shutil.copytree(folder, tmp_path / "copy")
+    for _ in range(3):
+        third.start()
+        cluster.wait_until_ready()
+        write(cluster, "single")
+        third.stop()
+    shutil.rmtree(folder)
+    shutil.copytree(tmp_path / "copy", folder)
+    third.start()
+    cluster.wait_until_ready()
+    wait_for_leaderless(cluster, 1)
+    third.stop()
+    (third.directory / "meta").unlink()
+    third.start()
+    cluster.wait_until_ready()
+    wait_for_leaderless(cluster, 0)

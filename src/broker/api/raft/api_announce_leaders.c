@@ -30,6 +30,20 @@ static bool take_denial(const struct request *request, uint64_t raft_group_id,
            leader == request->peer_broker_id;
 }
 
+/* A sole replica that an operator has put back from a copy leads again in a lower term.  The table
+ * would ignore that, and keep the denial. */
+static uint64_t term_of_claim(const struct request *request,
+                              const struct announce_leaders_request_group *group)
+{
+    const struct leader_table *table = request->shard->leaders;
+    uint32_t leader = 0;
+    uint64_t term = 0;
+    (void)leader_table_get(table, (uint64_t)group->raft_group_id, &leader, &term);
+    bool is_back = leader == 0 && leader_table_last(table, (uint64_t)group->raft_group_id, &term) ==
+                                      group->leader_id;
+    return is_back && term > (uint64_t)group->term ? term : (uint64_t)group->term;
+}
+
 void api_announce_leaders(struct request *request, struct announce_leaders_request *body)
 {
     struct leader_news *news = request_allocate(request, (size_t)body->groups_count, sizeof *news);
@@ -42,7 +56,7 @@ void api_announce_leaders(struct request *request, struct announce_leaders_reque
         if (group->raft_group_id > 0 && group->term > 0 &&
             group->leader_id == request->peer_broker_id) {
             news[count] = (struct leader_news){.raft_group_id = (uint64_t)group->raft_group_id,
-                                               .term = (uint64_t)group->term,
+                                               .term = term_of_claim(request, group),
                                                .leader = group->leader_id};
             take_in_sync(group, &news[count++].in_sync);
         } else if (group->raft_group_id > 0 && group->leader_id == 0) {
