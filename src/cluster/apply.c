@@ -657,18 +657,16 @@ bool cluster_apply(struct cluster_metadata *metadata, const uint8_t *record, siz
 }
 
 bool cluster_record_names_broker(const uint8_t *record, size_t length,
-                                 struct cluster_broker *broker)
+                                 struct cluster_broker *broker, struct uuid *cluster_id)
 {
     struct arena arena;
     struct wire_cursor cursor;
-    struct uuid cluster_id;
     arena_init(&arena, CLUSTER_RECORD_DECODED_BYTES(length));
     wire_cursor_init(&cursor, record, length, &arena);
     uint16_t kind = wire_read_uint16(&cursor);
     uint16_t version = wire_read_uint16(&cursor);
     bool names = cursor.error == NULL && kind == CLUSTER_RECORD_BROKER_REGISTERED &&
-                 version <= INT16_MAX &&
-                 read_broker(broker, &cluster_id, &cursor, (int16_t)version);
+                 version <= INT16_MAX && read_broker(broker, cluster_id, &cursor, (int16_t)version);
     arena_free(&arena);
     return names;
 }

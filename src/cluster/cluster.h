@@ -201,10 +201,10 @@ struct cluster_change {
  * the record.  Returns false and changes nothing when the bytes are invalid. */
 bool cluster_apply(struct cluster_metadata *metadata, const uint8_t *record, size_t length,
                    struct cluster_change *change);
-/* Returns true when the record registers a broker, and fills in that broker.  The record may be
- * uncommitted, so use the result only to find an address to ask. */
+/* Returns true when the record registers a broker, and fills in that broker and the cluster id that
+ * the record proposes or repeats.  The record may be uncommitted. */
 bool cluster_record_names_broker(const uint8_t *record, size_t length,
-                                 struct cluster_broker *broker);
+                                 struct cluster_broker *broker, struct uuid *cluster_id);
 
 void cluster_snapshot_write(const struct cluster_metadata *metadata, struct buf **content);
 /* Returns false and leaves the state empty when the bytes are invalid. */

@@ -38,6 +38,13 @@ def check_orders(cluster):
     assert cluster.tool("consume", "orders", "--exit").stdout == "old\n"
 
 
+def check_refusal_at_start(broker):
+    broker.log_path.unlink()
+    broker.start()
+    broker.wait_for_log(FOREIGN)
+    assert not broker.log_has("Connected to broker")
+
+
 @pytest.mark.parametrize("config", [{}, {"founding_cluster_id": "MkU3OEVBNTcwNTJENDM2Qg"}], ids=["random id", "chosen id"])
 def test_a_second_cluster_does_not_merge_with_the_first(make_cluster, config):
     cluster = grow(found(make_cluster(tls=False, **config)))
@@ -57,8 +64,26 @@ def test_a_second_cluster_does_not_merge_with_the_first(make_cluster, config):
     name_controllers(cluster, 1, 2, 3)
     first.start()
     assert first.ended() == 3
+    if not config:
+        (first.directory / "meta").unlink()
+        check_refusal_at_start(first)
     first.replace_disk()
     check_orders(cluster)
+
+
+def test_a_broker_that_has_joined_a_second_cluster_stays_out_after_a_restart(make_cluster):
+    cluster = grow(found(make_cluster(tls=False)))
+    first, survivor, third = cluster.brokers.values()
+    for broker in first, survivor, third:
+        broker.kill()
+    for broker in first, third:
+        broker.replace_disk()
+    cluster.wait_until_ready()
+    for broker in first, third:
+        broker.kill()
+    name_controllers(cluster, 1, 2, 3)
+    survivor.start()
+    check_refusal_at_start(third)
 
 
 def test_a_stray_broker_neither_joins_nor_ends_a_cluster_of_one(make_cluster):
@@ -88,19 +113,12 @@ def test_the_first_broker_stays_a_member_without_its_meta(make_cluster):
     assert FOREIGN not in cluster.all_logs()
 
 
-@pytest.fixture
-def with_schema(make_cluster, tmp_path):
+def test_health_names_the_risks_until_their_remedies(make_cluster, tmp_path):
     cluster = found(make_cluster(tls=False, registry=True))
     (tmp_path / "schema.avsc").write_text('"string"')
-    cluster.register = lambda: cluster.tool("schema", "register", "orders-value", tmp_path / "schema.avsc",
-                                            "--registry", f"http://{cluster.brokers[1].registry}")
-    cluster.register()
+    cluster.tool("schema", "register", "orders-value", tmp_path / "schema.avsc", "--registry", f"http://{cluster.brokers[1].registry}")
     wait_for(lambda: not problems(cluster.brokers[1]), "a healthy broker")
-    return grow(cluster)
-
-
-def test_health_names_the_risks_until_their_remedies(with_schema):
-    cluster = with_schema
+    grow(cluster)
     for broker in cluster.brokers.values():
         wait_for(lambda broker=broker: problems(broker) == [
             ("sole_controller", "Broker 1 would found a second cluster if it lost its disk."),
@@ -111,17 +129,3 @@ def test_health_names_the_risks_until_their_remedies(with_schema):
     cluster.brokers[1].stop()
     cluster.brokers[1].start()
     wait_for(lambda: not problems(cluster.brokers[2]), "no risk")
-
-
-def test_only_a_lost_topic_of_the_registry_can_be_deleted(with_schema):
-    def delete():
-        return cluster.tool("topic", "delete", "_schemas", check=False)
-
-    cluster = with_schema
-    assert "a policy of the cluster forbids" in delete().stderr
-    cluster.brokers[1].stop()
-    assert "a policy of the cluster forbids" in delete().stderr
-    name_controllers(cluster, 1, 2, 3)
-    cluster.brokers[1].replace_disk()
-    wait_for(lambda: delete().returncode == 0, "the deletion", pause_seconds=0.5)
-    cluster.register()

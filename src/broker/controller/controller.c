@@ -226,6 +226,7 @@ static void group_started(void *context, enum replica_result result, struct repl
         return; /* the broker stopped before the group had started */
     }
     if (result == REPLICA_DAMAGED && !controller_is_alone(shard)) {
+        founding_note_end_of_log(shard->founding);
         return; /* broker/reconcile/repair.h replaces the replica */
     }
     if (result != REPLICA_OK) {

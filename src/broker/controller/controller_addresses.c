@@ -5,6 +5,7 @@
 #include "broker/controller/controller_addresses.h"
 
 #include "base/assert.h"
+#include "broker/controller/founding.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_process.h"
 #include "wire/batch.h"
@@ -20,8 +21,11 @@ static void read_on(struct controller_addresses *addresses, struct replica_group
 static void take_record(struct broker_shard *shard, const struct wire_record *record)
 {
     struct cluster_broker broker;
+    struct uuid cluster_id;
     if (record->value.length > 0 &&
-        cluster_record_names_broker(record->value.data, (size_t)record->value.length, &broker)) {
+        cluster_record_names_broker(record->value.data, (size_t)record->value.length, &broker,
+                                    &cluster_id)) {
+        founding_note_registration(shard->founding, &broker, &cluster_id);
         struct wire_string host = wire_string_from(broker.peer_host);
         peer_links_introduce(shard->links, broker.id, host, broker.peer_port);
     }
@@ -51,6 +55,7 @@ static void read_done(struct log_read *read, int result, const struct log_entry 
     bool is_of_use = result == 0 && count > 0 && !shard->metadata_is_loaded &&
                      replica_group_is_running(shard->replicas, CLUSTER_CONTROLLER_GROUP_ID);
     if (!is_of_use) {
+        founding_note_end_of_log(shard->founding);
         return;
     }
     for (size_t i = 0; i < count; i++) {
@@ -66,6 +71,7 @@ static void read_on(struct controller_addresses *addresses, struct replica_group
                     uint64_t after_index)
 {
     if (after_index >= addresses->last_index) {
+        founding_note_end_of_log(addresses->shard->founding);
         return;
     }
     memset(&addresses->read, 0, sizeof addresses->read);

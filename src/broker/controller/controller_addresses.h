@@ -7,7 +7,7 @@
  * not name have registered their addresses in the controller log, perhaps behind the last snapshot.
  * After a start nobody knows yet which entries behind the snapshot are committed.  So this code
  * takes their addresses as hints.  A broker that responds there still has to prove its identity
- * (peer_dial.c).
+ * (peer_dial.c).  The same records tell the cluster id before the metadata does (founding.h).
  *
  * Locality: shard 0.
  *

@@ -46,6 +46,7 @@ struct founding {
     bool is_stopping;
     struct data_directory_founder founders[DATA_DIRECTORY_FOUNDERS_MAX]; /* durable */
     uint32_t founder_count;
+    struct uuid told_cluster_id; /* of the broker that has told the founders */
     void (*done)(void *context);
     void *context;
 };
@@ -101,19 +102,6 @@ static void finish(struct founding *founding)
     }
 }
 
-/* An earlier build named a sole controller as founder again after the loss of `meta`.  Such a
- * directory has registered later than the first partitions. */
-static void publish(const struct founding *founding)
-{
-    struct broker *broker = founding->shard->broker;
-    uint64_t first_group_id = broker->directory.first_founded_group_id;
-    bool is_renewed = founding->founder_count == 1 && first_group_id != DATA_DIRECTORY_NO_LIMIT &&
-                      first_group_id > CLUSTER_FIRST_PARTITION_GROUP_ID;
-    broker->founding_id = founding->founders[0].directory_id;
-    broker->is_founder = founding_is_founder(founding) && !is_renewed;
-    atomic_store(&broker->knows_founders, true);
-}
-
 static void write_done(struct io_work *work)
 {
     struct founders_work *writing = container_of(work, struct founders_work, work);
@@ -125,10 +113,6 @@ static void write_done(struct io_work *work)
     memcpy(founding->founders, writing->founders, sizeof founding->founders);
     founding->founder_count = writing->founder_count;
     memory_free(writing);
-    publish(founding);
-    for (uint32_t i = 0; i < founding->peer_count && !founding->is_stopping; i++) {
-        peer_links_redial(founding->shard, founding->peers[i].last.broker_id, &(struct uuid){0});
-    }
     finish(founding);
 }
 
@@ -219,6 +203,9 @@ static void take_response(struct founding_peer *peer, struct wire_cursor *cursor
         return;
     }
     if (response.founders_count > 0) {
+        if (!founding->is_writing && founding->founder_count == 0) {
+            founding->told_cluster_id = peer_client_metadata_id(peer->client);
+        }
         if (!take_founders(founding, &response)) {
             trace_warn("broker %" PRIu32
                        " sent an invalid list of founders: install the same build on all "
@@ -349,9 +336,6 @@ static void founding_new(struct broker_shard *shard)
     memcpy(founding->founders, directory->founders, sizeof founding->founders);
     founding->founder_count = directory->founder_count;
     shard->founding = founding;
-    if (founding->founder_count > 0) {
-        publish(founding);
-    }
 }
 
 void founding_start(struct founding *founding, void (*done)(void *context), void *context)
@@ -414,6 +398,51 @@ bool founding_is_founder(const struct founding *founding)
         }
     }
     return false;
+}
+
+/* ---- The origin ---- */
+
+/* A sole controller names itself as founder again after the loss of `meta`.  Later starts see that
+ * its directory has registered after the first partitions. */
+static bool has_replaced_list(const struct founding *founding)
+{
+    const struct data_directory *directory = &founding->shard->broker->directory;
+    uint64_t first_group_id = directory->first_founded_group_id;
+    return founding->founder_count == 1 && founding_is_founder(founding) &&
+           (directory->is_renewed || (first_group_id != DATA_DIRECTORY_NO_LIMIT &&
+                                      first_group_id > CLUSTER_FIRST_PARTITION_GROUP_ID));
+}
+
+static void publish_origin(struct founding *founding, const struct uuid *cluster_id)
+{
+    struct broker *broker = founding->shard->broker;
+    if (broker->knows_origin || founding->is_stopping) {
+        return;
+    }
+    if (!has_replaced_list(founding)) {
+        broker->founding_id = founding->founders[0].directory_id;
+        broker->is_founder = founding_is_founder(founding);
+    }
+    struct uuid applied = cluster_metadata_id(founding->shard->metadata);
+    broker->logged_cluster_id = uuid_is_zero(&applied) ? *cluster_id : applied;
+    atomic_store(&broker->knows_origin, true);
+    peer_links_redial(founding->shard, 0, &(struct uuid){0});
+}
+
+void founding_note_registration(struct founding *founding, const struct cluster_broker *broker,
+                                const struct uuid *cluster_id)
+{
+    /* The first registration proposes its incarnation as the id, and another founder's may win. */
+    bool may_be_overwritten = founding->founder_count > 1 && founding_is_founder(founding) &&
+                              uuid_equal(cluster_id, &broker->incarnation);
+    if (!may_be_overwritten) {
+        publish_origin(founding, cluster_id);
+    }
+}
+
+void founding_note_end_of_log(struct founding *founding)
+{
+    publish_origin(founding, &founding->told_cluster_id);
 }
 
 const struct shard_service founding_service = {

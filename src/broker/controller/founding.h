@@ -44,6 +44,12 @@ uint32_t founding_founders(const struct founding *founding,
 /* Returns true when this broker is a founder with its present data directory. */
 bool founding_is_founder(const struct founding *founding);
 
+/* The broker's links wait for its origin (peer/peer_origin.h).  A start therefore reports the
+ * registrations in the controller log in order, and then that it can read no more. */
+void founding_note_registration(struct founding *founding, const struct cluster_broker *broker,
+                                const struct uuid *cluster_id);
+void founding_note_end_of_log(struct founding *founding);
+
 /* ---- The rule ---- */
 
 /* The response of another configured controller. */

@@ -123,7 +123,7 @@ static bool check_origin(struct peer_dial *dial, const struct peer_profile *prof
     struct peer_origin own = peer_origin_own(shard);
     dial->origin_verdict = peer_origin_compare(&own, &profile->origin);
     if (dial->origin_verdict == PEER_ORIGIN_UNDECIDED && !dial->asks_for_founders) {
-        peer_dial_give_up(dial, "only one of the two brokers knows the founders", false);
+        peer_dial_give_up(dial, "one of the two brokers does not know its cluster yet", false);
         return false;
     }
     if (dial->origin_verdict != PEER_ORIGIN_FOREIGN) {

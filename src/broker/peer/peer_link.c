@@ -594,7 +594,7 @@ static bool keeps_backoff(const struct peer_link *link)
 {
     enum peer_origin_verdict verdict = link->dial.origin_verdict;
     return verdict == PEER_ORIGIN_FOREIGN ||
-           (verdict == PEER_ORIGIN_UNDECIDED && !link->links->shard->broker->knows_founders);
+           (verdict == PEER_ORIGIN_UNDECIDED && !link->links->shard->broker->knows_origin);
 }
 
 /* An open connection may lead to an earlier process: a broker that lost power did not close it, and
@@ -602,8 +602,7 @@ static bool keeps_backoff(const struct peer_link *link)
 static void redial_link(struct peer_link *link, const struct uuid *incarnation)
 {
     struct io_loop *loop = link->links->shard->loop;
-    if (link->dial.state == PEER_DIAL_READY && !uuid_is_zero(incarnation) &&
-        !uuid_equal(&link->dial.incarnation, incarnation)) {
+    if (link->dial.state == PEER_DIAL_READY && !uuid_equal(&link->dial.incarnation, incarnation)) {
         link->backoff_ms = BACKOFF_MIN_MS;
         peer_dial_give_up(&link->dial, "another process has taken its place", true);
     } else if (io_timer_is_running(&link->retry) && !keeps_backoff(link)) {
@@ -621,6 +620,11 @@ static void deliver_redial(struct shard *shard, struct shard_message *message)
         state->links != NULL ? map_get(&state->links->links, redial->broker_id) : NULL;
     if (link != NULL) {
         redial_link(link, &redial->incarnation);
+    }
+    size_t position = 0;
+    while (redial->broker_id == 0 && state->links != NULL &&
+           (link = map_next(&state->links->links, &position)) != NULL) {
+        redial_link(link, &link->dial.incarnation);
     }
     memory_free(redial);
 }

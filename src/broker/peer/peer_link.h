@@ -100,8 +100,8 @@ bool peer_links_find_introduced(const struct peer_links *links, uint32_t broker_
 /* Shard 0: tells whether a broker that this one dials has this address. */
 enum io_host_verdict peer_links_compare(struct peer_links *links, const struct io_address *address);
 /* A process of the broker has just connected to this one.  On all shards, links to the broker that
- * wait to dial again do so now, and links to an earlier process close; a zero incarnation closes
- * none.  Callable on any shard. */
+ * wait to dial again do so now, and links to an earlier process close.  With broker_id 0, all
+ * waiting links dial.  Callable on any shard. */
 void peer_links_redial(struct broker_shard *shard, uint32_t broker_id,
                        const struct uuid *incarnation);
 

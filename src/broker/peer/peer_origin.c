@@ -9,13 +9,15 @@
 struct peer_origin peer_origin_own(const struct broker_shard *shard)
 {
     const struct broker *broker = shard->broker;
-    if (!atomic_load(&broker->knows_founders)) {
+    if (!atomic_load(&broker->knows_origin)) {
         return (struct peer_origin){.founding = PEER_FOUNDING_PENDING};
     }
+    struct uuid applied = cluster_metadata_id(shard->metadata);
     return (struct peer_origin){
         .founding = broker->is_founder ? PEER_FOUNDING_FOUNDER : PEER_FOUNDING_JOINED,
         .founding_id = broker->founding_id,
-        .metadata_id = cluster_metadata_id(shard->metadata),
+        .metadata_id = uuid_is_zero(&applied) ? broker->logged_cluster_id : applied,
+        .is_id_chosen = !uuid_is_zero(&shard->config->founding_cluster_id),
     };
 }
 
@@ -30,8 +32,12 @@ enum peer_origin_verdict peer_origin_compare(const struct peer_origin *one,
     if (one->founding == PEER_FOUNDING_UNTOLD || other->founding == PEER_FOUNDING_UNTOLD) {
         return PEER_ORIGIN_COMPATIBLE;
     }
-    if ((one->founding == PEER_FOUNDING_PENDING) != (other->founding == PEER_FOUNDING_PENDING)) {
+    if (one->founding == PEER_FOUNDING_PENDING || other->founding == PEER_FOUNDING_PENDING) {
         return PEER_ORIGIN_UNDECIDED;
+    }
+    if (!one->is_id_chosen && !other->is_id_chosen && !uuid_is_zero(&one->metadata_id) &&
+        uuid_equal(&one->metadata_id, &other->metadata_id)) {
+        return PEER_ORIGIN_COMPATIBLE;
     }
     /* Without a founder the lists prove nothing: a sole controller replaces a lost list. */
     bool has_founder =

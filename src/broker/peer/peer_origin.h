@@ -20,7 +20,7 @@ struct broker_shard;
 /* The values travel in BrokerProfile. */
 enum peer_founding {
     PEER_FOUNDING_UNTOLD,  /* an earlier build */
-    PEER_FOUNDING_PENDING, /* the broker does not know the founders yet */
+    PEER_FOUNDING_PENDING, /* the broker still looks for the founders, or reads its log */
     PEER_FOUNDING_JOINED,
     PEER_FOUNDING_FOUNDER, /* its log began with this list of founders */
 };
@@ -29,12 +29,13 @@ enum peer_founding {
 struct peer_origin {
     enum peer_founding founding;
     struct uuid founding_id; /* the directory id of the first founder */
-    struct uuid metadata_id; /* the cluster id for clients, which a config may have chosen */
+    struct uuid metadata_id; /* the cluster id for clients */
+    bool is_id_chosen; /* the config has founding_cluster_id, so a second cluster gets it too */
 };
 
 enum peer_origin_verdict {
     PEER_ORIGIN_COMPATIBLE,
-    PEER_ORIGIN_UNDECIDED, /* one broker has founders, and the other may still get different ones */
+    PEER_ORIGIN_UNDECIDED, /* a broker does not know its origin yet */
     PEER_ORIGIN_FOREIGN,
 };
 

@@ -91,6 +91,7 @@ void peer_profile_write(const struct peer_profile *profile, struct wire_writer *
         .founding = (int8_t)profile->origin.founding,
         .founding_id = profile->origin.founding_id,
         .metadata_id = profile->origin.metadata_id,
+        .is_id_chosen = profile->origin.is_id_chosen,
         .knows_caller = profile->knows_caller,
         .is_sole_controller = profile->is_sole_controller,
     };
@@ -138,7 +139,8 @@ bool peer_profile_read(struct peer_profile *profile, struct wire_cursor *cursor)
         .admin_has_tls = message.admin_has_tls,
         .generation = message.generation,
         .caller_generation = message.caller_generation,
-        .origin = {(enum peer_founding)message.founding, message.founding_id, message.metadata_id},
+        .origin = {(enum peer_founding)message.founding, message.founding_id, message.metadata_id,
+                   message.is_id_chosen},
         .knows_caller = message.knows_caller,
         .is_sole_controller = message.is_sole_controller,
         .request_count = (uint32_t)message.requests_count,

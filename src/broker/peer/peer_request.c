@@ -196,6 +196,11 @@ void peer_client_send(struct peer_client *client, struct wire_writer *request,
     }
 }
 
+struct uuid peer_client_metadata_id(const struct peer_client *client)
+{
+    return client->dial.profile.origin.metadata_id;
+}
+
 bool peer_client_lacks(const struct peer_client *client, int16_t type, int16_t version)
 {
     return client->dial.has_profile && !peer_profile_serves(&client->dial.profile, type, version);

@@ -74,10 +74,11 @@ struct broker {
     _Atomic uint32_t hot_trip_ms;  /* HotTripMs of PeerPing */
     _Atomic uint32_t shards_with_hung_disk; /* disk_probe.h */
 
-    /* Shard 0 writes the first two once, before it sets the third (peer/peer_origin.h). */
+    /* Shard 0 writes the first three once, before it sets the last (peer/peer_origin.h). */
     struct uuid founding_id;
+    struct uuid logged_cluster_id;
     bool is_founder;
-    _Atomic bool knows_founders;
+    _Atomic bool knows_origin;
 
     /* The admin port's worker for faults owns these, and gives each shard the first two: */
     struct fault_rules *fault_rules;
