@@ -100,6 +100,21 @@ def test_a_stray_broker_neither_joins_nor_ends_a_cluster_of_one(make_cluster):
         assert len(broker.status("/v1/cluster")["brokers"]) == 1
 
 
+def test_a_forgotten_broker_ends_no_founder_of_a_rebuilt_cluster(make_cluster):
+    cluster = make_cluster(size=4, tls=False)
+    name_controllers(cluster, 1, 2, 3)
+    *founders, forgotten = cluster.start().brokers.values()
+    for _ in range(8):
+        for broker in founders:
+            broker.kill()
+        for broker in founders:
+            broker.replace_disk()
+        for broker in founders:
+            wait_for(broker.is_ready, "the new cluster")
+    forgotten.wait_for_log(FOREIGN)
+    assert len(founders[0].status("/v1/cluster")["brokers"]) == 3
+
+
 def test_the_first_broker_stays_a_member_without_its_meta(make_cluster):
     cluster = grow(found(make_cluster(tls=False)))
     first = cluster.brokers[1]

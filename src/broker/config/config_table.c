@@ -39,7 +39,8 @@ static const struct config_row rows[] = {
     TEXT(
         "founding_cluster_id", founding_cluster_id_text, "", "",
         "Cluster id that a new cluster tells its clients, in Kafka's form of 22 characters. Empty: "
-        "a random one. Set the same value on every founder. No effect on a cluster that exists."),
+        "a random one. Set the same value on every founder, and keep it. It does not change the id "
+        "of a cluster that exists."),
     TEXT("rack", rack, "", "broker.rack",
          "Rack or zone of this broker. The replicas of a partition are spread over racks."),
     PATH("data_directory", data_directory, "./flotilla-data", "log.dirs",

@@ -129,7 +129,8 @@ static bool check_origin(struct peer_dial *dial, const struct peer_profile *prof
     if (dial->origin_verdict != PEER_ORIGIN_FOREIGN) {
         return true;
     }
-    if (profile->knows_caller && shard->metadata_is_loaded &&
+    bool is_sole_founder = shard->broker->is_founder && shard->broker->directory.founder_count == 1;
+    if (profile->knows_caller && is_sole_founder && shard->metadata_is_loaded &&
         cluster_broker_count(shard->metadata) == 1) {
         broker_abandon_outdated(wire_string_from(
             "this broker has founded a second cluster with the same name: to return to the first, "
