@@ -97,6 +97,7 @@ def test_a_stray_broker_neither_joins_nor_ends_a_cluster_of_one(make_cluster):
     stray.start()
     for broker in first, stray:
         broker.wait_for_log(FOREIGN)
+        wait_for(broker.is_ready, "each cluster serves")
         assert len(broker.status("/v1/cluster")["brokers"]) == 1
 
 
