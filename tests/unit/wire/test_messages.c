@@ -177,12 +177,15 @@ static void the_first_version_of_a_profile_skips_later_fields(void **state)
     profile.admin_port = 9644;
     profile.generation = 7;
     profile.caller_generation = 8;
+    profile.founding = 3;
+    profile.founding_id = profile.metadata_id = uuid_from_random(1, 2);
+    profile.knows_caller = profile.is_sole_controller = profile.is_id_chosen = true;
     wire_writer_init(&writer, 0);
     broker_profile_record_encode(&profile, BROKER_PROFILE_VERSION_MAX, &writer);
     arena_init(&arena, arena_limit(0));
     wire_cursor_init(&cursor, writer.buf->data, wire_writer_length(&writer), &arena);
     assert_true(broker_profile_record_decode(&profile, 0, &cursor) && wire_expect_end(&cursor));
-    assert_true(profile.admin_port == 9644 && profile.generation == -1);
+    assert_true(profile.admin_port == 9644 && profile.generation == -1 && profile.founding == 0);
     arena_free(&arena);
     wire_writer_free(&writer);
 }
