@@ -1,4 +1,4 @@
-"""Sends large and repetitive requests that change the metadata. Their cost must follow their size."""
+"""Sends large and repetitive requests that change the metadata. Their cost must follow their size, and every shard must see them."""
 import select
 
 import pytest
@@ -83,3 +83,15 @@ def test_a_partition_that_is_named_often_is_transferred_once(make_cluster):
     assert [result["error_code"] for result in topic["partition_result"]] == [NONE] * 5000
     wait_for(lambda: cluster.leader_of("work") is preferred, "the preferred leader")
     assert 0 < controller.metric("flotilla_inter_broker_requests_total", 'request="PassLead",result="ok"') < 1000
+
+
+def test_an_acknowledged_change_is_visible_on_every_shard(make_cluster):
+    shards = 4
+    broker = make_cluster(size=1, tls=False, shards=shards).start().brokers[1]
+    clients = [Client(broker.kafka_port) for _ in range(shards)]
+    for rate in range(1, 1001):
+        clients[0].ask("alter_client_quotas", 1, entries=[
+            {"entity": [{"entity_type": "user", "entity_name": "ann"}], "ops": [{"key": "producer_byte_rate", "value": rate}]}])
+        for client in reversed(clients):
+            client.post("describe_client_quotas", 1)
+        assert [client.take("describe_client_quotas", 1)["entries"][0]["values"][0]["value"] for client in clients] == [rate] * shards

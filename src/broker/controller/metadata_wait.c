@@ -2,8 +2,8 @@
  *
  * metadata_wait.c -- see metadata_wait.h.
  *
- * A broker has applied an index when all its shards have.  So a message visits all shards; on each
- * it arrives after the records.
+ * A broker has applied an index when all its shards have.  Shard 0 calls one after the other, and
+ * each call arrives after the records.  A message from any other shard could overtake them.
  */
 #include "broker/controller/metadata_wait.h"
 
@@ -12,6 +12,7 @@
 #include "broker/controller/controller.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
+#include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
 #include "wire/await_metadata.h"
 
@@ -26,7 +27,8 @@ struct metadata_waits {
 /* A question, from another broker or this one, whether an index is applied here. */
 struct metadata_query {
     struct delayed_operation condition;
-    struct shard_message message;
+    struct shard_call call;
+    uint32_t shard_id; /* the last one that was called */
     struct metadata_waits *waits;
     struct metadata_wait_message content;
 };
@@ -75,7 +77,6 @@ static void take_reply(struct metadata_waits *waits, uint32_t from, int64_t wait
     io_loop_again(waits->shard->loop);
 }
 
-/* The message has visited all shards and is back on shard 0. */
 static void report_applied(const struct metadata_query *query)
 {
     struct broker_shard *shard = query->waits->shard;
@@ -87,13 +88,11 @@ static void report_applied(const struct metadata_query *query)
     }
 }
 
-static void deliver_query(struct shard *shard, struct shard_message *message)
+static void shard_applied(struct shard_call *call)
 {
-    struct metadata_query *query = container_of(message, struct metadata_query, message);
-    const struct broker_shard *state = shard_owner(shard);
-    uint32_t here = broker_shard_id(state);
-    if (here != 0) {
-        shard_post(shard, (here + 1) % state->broker->shard_count, message);
+    struct metadata_query *query = container_of(call, struct metadata_query, call);
+    if (++query->shard_id < call->origin->broker->shard_count) {
+        shard_call_send(call, query->shard_id, shard_call_return);
         return;
     }
     report_applied(query);
@@ -121,14 +120,12 @@ static bool is_applied(struct delayed_operation *condition)
 static void applied(struct delayed_operation *condition, bool in_time)
 {
     struct metadata_query *query = container_of(condition, struct metadata_query, condition);
-    const struct broker_shard *shard = query->waits->shard;
     if (!in_time) {
         memory_free(query);
         return;
     }
-    list_node_init(&query->message.node);
-    query->message.deliver = deliver_query;
-    shard_post(shard->shard, 1 % shard->broker->shard_count, &query->message);
+    shard_call_init_internal(&query->call, query->waits->shard, shard_applied);
+    shard_applied(&query->call);
 }
 
 void metadata_waits_take(struct metadata_waits *waits, const struct metadata_wait_message *message)
