@@ -23,6 +23,7 @@
 #define ONE_APPEND_BYTES (4 << 20)
 #define SEEDS_A_FAULT 1000000
 #define FAULTS_IN_TURN 12
+#define SETTLE_NS (15 * FLEET_SECOND)
 #define REST_SECONDS 10
 #define QUIET_BYTES_A_BROKER_SECOND 40000ULL
 
@@ -316,6 +317,24 @@ static void check_safety(struct fleet *fleet)
     }
 }
 
+/* After a load, the probe's few bytes can take two brokers past the planner's tolerance at any
+ * moment, and then replicas should move.  So the probe pauses while such a fleet comes to rest. */
+static void await_rest(struct fleet *fleet)
+{
+    bool pauses = fleet->bulk != NULL && fleet->size > 3;
+    if (pauses) {
+        fleet->probe_due_ns = UINT64_MAX;
+        sim_producer_quiet(fleet->probe);
+    }
+    if (fleet_pass(fleet, SETTLE_NS)) {
+        check_rest(fleet);
+    }
+    if (pauses) {
+        fleet->probe_due_ns = 0;
+        (void)fleet_pass(fleet, SETTLE_NS);
+    }
+}
+
 static void endure(struct fleet *fleet)
 {
     fleet_check_health(fleet, NULL);
@@ -328,9 +347,9 @@ static void endure(struct fleet *fleet)
     if (fleet_pass(fleet, 30 * FLEET_SECOND)) {
         fleet_check_health(fleet, fleet->fault->problem);
     }
-    if (fleet_pass(fleet, 15 * FLEET_SECOND)) {
+    await_rest(fleet);
+    if (sim_world_failure(fleet->world) == NULL) {
         check_liveness(fleet, struck_ns);
-        check_rest(fleet);
         check_safety(fleet);
     }
 }
