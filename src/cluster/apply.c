@@ -87,7 +87,7 @@ static bool take_endpoints(struct cluster_broker *broker,
 }
 
 static bool read_broker(struct cluster_broker *broker, struct uuid *cluster_id,
-                        struct wire_cursor *cursor, int16_t version)
+                        struct uuid *founding_id, struct wire_cursor *cursor, int16_t version)
 {
     struct broker_registered_record record;
     if (!broker_registered_record_decode(&record, version, cursor) || record.broker_id == 0 ||
@@ -95,6 +95,8 @@ static bool read_broker(struct cluster_broker *broker, struct uuid *cluster_id,
         return false;
     }
     *cluster_id = record.cluster_id;
+    *founding_id = version >= CLUSTER_RECORD_BROKER_FOUNDING_ID_VERSION ? record.founding_id
+                                                                        : record.cluster_id;
     *broker = (struct cluster_broker){
         .id = record.broker_id,
         .incarnation = record.incarnation,
@@ -129,7 +131,8 @@ static bool apply_broker_registered(struct cluster_metadata *metadata, struct wi
 {
     struct cluster_broker broker;
     struct uuid cluster_id;
-    if (!read_broker(&broker, &cluster_id, cursor, version)) {
+    struct uuid founding_id;
+    if (!read_broker(&broker, &cluster_id, &founding_id, cursor, version)) {
         return false;
     }
     const struct cluster_broker *known = cluster_broker_find(metadata, broker.id);
@@ -156,6 +159,7 @@ static bool apply_broker_registered(struct cluster_metadata *metadata, struct wi
     }
     if (metadata->broker_count == 0) {
         metadata->id = cluster_id;
+        metadata->founding_id = founding_id;
     }
     broker.first_founded_group_id = first_founded_group(metadata, known, &broker);
     metadata_put_broker(metadata, &broker);
@@ -657,8 +661,9 @@ bool cluster_apply(struct cluster_metadata *metadata, const uint8_t *record, siz
 }
 
 bool cluster_record_names_broker(const uint8_t *record, size_t length,
-                                 struct cluster_broker *broker, struct uuid *cluster_id)
+                                 struct cluster_broker *broker, struct uuid *founding_id)
 {
+    struct uuid cluster_id;
     struct arena arena;
     struct wire_cursor cursor;
     arena_init(&arena, CLUSTER_RECORD_DECODED_BYTES(length));
@@ -666,7 +671,8 @@ bool cluster_record_names_broker(const uint8_t *record, size_t length,
     uint16_t kind = wire_read_uint16(&cursor);
     uint16_t version = wire_read_uint16(&cursor);
     bool names = cursor.error == NULL && kind == CLUSTER_RECORD_BROKER_REGISTERED &&
-                 version <= INT16_MAX && read_broker(broker, cluster_id, &cursor, (int16_t)version);
+                 version <= INT16_MAX &&
+                 read_broker(broker, &cluster_id, founding_id, &cursor, (int16_t)version);
     arena_free(&arena);
     return names;
 }

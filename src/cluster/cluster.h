@@ -201,10 +201,10 @@ struct cluster_change {
  * the record.  Returns false and changes nothing when the bytes are invalid. */
 bool cluster_apply(struct cluster_metadata *metadata, const uint8_t *record, size_t length,
                    struct cluster_change *change);
-/* Returns true when the record registers a broker, and fills in that broker and the cluster id that
- * the record proposes or repeats.  The record may be uncommitted. */
+/* Returns true when the record registers a broker, and fills in that broker and the founding id
+ * that the record proposes or repeats.  The record may be uncommitted. */
 bool cluster_record_names_broker(const uint8_t *record, size_t length,
-                                 struct cluster_broker *broker, struct uuid *cluster_id);
+                                 struct cluster_broker *broker, struct uuid *founding_id);
 
 void cluster_snapshot_write(const struct cluster_metadata *metadata, struct buf **content);
 /* Returns false and leaves the state empty when the bytes are invalid. */
@@ -223,6 +223,9 @@ size_t cluster_broker_count(const struct cluster_metadata *metadata);
  * that, and in a cluster whose first broker registered without an id; there the id follows from the
  * cluster's name. */
 struct uuid cluster_metadata_id(const struct cluster_metadata *metadata);
+/* Returns an id that is random even if the operator chose the cluster id.  It equals the cluster id
+ * in a cluster that was founded below CLUSTER_LEVEL_FOUNDING_ID. */
+struct uuid cluster_founding_id(const struct cluster_metadata *metadata);
 /* Returns the dynamic configs (dynamic_config.h) of one broker, or with id 0 those of all brokers.
  */
 const struct topic_config *cluster_broker_config(const struct cluster_metadata *metadata,
@@ -419,11 +422,10 @@ void cluster_plan_alter_broker_config(const struct cluster_metadata *metadata, u
                                       const struct cluster_config_alteration *alterations,
                                       size_t alteration_count, bool replace,
                                       struct wire_writer *record, struct cluster_problem *problem);
-/* The first registration sets the cluster id: founding_id, or a random one for NULL and zero. */
+/* The first registration sets the cluster id: chosen_id, or a random one for NULL and zero. */
 void cluster_plan_register_broker(const struct cluster_metadata *metadata,
-                                  const struct cluster_broker *broker,
-                                  const struct uuid *founding_id, struct wire_writer *record,
-                                  struct cluster_problem *problem);
+                                  const struct cluster_broker *broker, const struct uuid *chosen_id,
+                                  struct wire_writer *record, struct cluster_problem *problem);
 /* Marks a broker as leaving.  Fails when too few brokers would remain for the replicas of some
  * topic.  Changes nothing when the broker is leaving already. */
 void cluster_plan_decommission_broker(const struct cluster_metadata *metadata, uint32_t broker_id,

@@ -120,6 +120,11 @@ struct uuid cluster_metadata_id(const struct cluster_metadata *metadata)
     return metadata->id;
 }
 
+struct uuid cluster_founding_id(const struct cluster_metadata *metadata)
+{
+    return metadata->founding_id;
+}
+
 size_t cluster_broker_count(const struct cluster_metadata *metadata)
 {
     return metadata->broker_count;

@@ -50,6 +50,7 @@ struct tiering_state {
 
 struct cluster_metadata {
     struct uuid id; /* the cluster id for clients; zero: it follows from the cluster's name */
+    struct uuid founding_id;
     struct cluster_broker *brokers;
     size_t broker_count;
     struct broker_config_entry *broker_configs; /* ascending by broker */

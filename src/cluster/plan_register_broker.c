@@ -8,10 +8,26 @@
 #include "cluster/plan.h"
 #include "cluster/record.h"
 
+/* The first registration proposes the cluster's ids, and the later ones repeat them. */
+static void write_registration(const struct cluster_metadata *metadata,
+                               const struct cluster_broker *broker, const struct uuid *chosen_id,
+                               struct wire_writer *record)
+{
+    struct uuid cluster_id = cluster_metadata_id(metadata);
+    struct uuid founding_id = cluster_founding_id(metadata);
+    if (cluster_broker_count(metadata) == 0) {
+        bool is_chosen = chosen_id != NULL && !uuid_is_zero(chosen_id);
+        bool stores_both =
+            cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_FOUNDING_ID;
+        cluster_id = is_chosen ? *chosen_id : broker->incarnation; /* which is random */
+        founding_id = stores_both ? broker->incarnation : cluster_id;
+    }
+    cluster_record_write_broker(record, broker, &cluster_id, &founding_id);
+}
+
 void cluster_plan_register_broker(const struct cluster_metadata *metadata,
-                                  const struct cluster_broker *broker,
-                                  const struct uuid *founding_id, struct wire_writer *record,
-                                  struct cluster_problem *problem)
+                                  const struct cluster_broker *broker, const struct uuid *chosen_id,
+                                  struct wire_writer *record, struct cluster_problem *problem)
 {
     if (broker->id < 1 || broker->id > INT32_MAX) {
         plan_refuse(problem, WIRE_ERROR_INVALID_REQUEST,
@@ -42,11 +58,6 @@ void cluster_plan_register_broker(const struct cluster_metadata *metadata,
                     cluster_directory_text(verdict));
         return;
     }
-    struct uuid cluster_id = cluster_metadata_id(metadata);
-    if (cluster_broker_count(metadata) == 0) {
-        bool is_chosen = founding_id != NULL && !uuid_is_zero(founding_id);
-        cluster_id = is_chosen ? *founding_id : broker->incarnation; /* which is random */
-    }
-    cluster_record_write_broker(record, broker, &cluster_id);
+    write_registration(metadata, broker, chosen_id, record);
     plan_accept(problem);
 }

@@ -51,7 +51,7 @@ static bool has_named_listeners(const struct cluster_broker *broker)
 }
 
 void cluster_record_write_broker(struct wire_writer *writer, const struct cluster_broker *broker,
-                                 const struct uuid *cluster_id)
+                                 const struct uuid *cluster_id, const struct uuid *founding_id)
 {
     struct cluster_directory directory = broker->directory;
     struct broker_registered_record_endpoint endpoints[CLUSTER_ENDPOINTS_MAX];
@@ -75,11 +75,15 @@ void cluster_record_write_broker(struct wire_writer *writer, const struct cluste
         .first_founded_group_id = (int64_t)broker->first_founded_group_id,
         .replicas_max = broker->replicas_max,
         .cluster_id = *cluster_id,
+        .founding_id = *founding_id,
         .endpoints = endpoints,
         .endpoints_count = (int32_t)broker->endpoint_count,
     };
     int16_t version = has_named_listeners(broker) ? CLUSTER_RECORD_BROKER_ENDPOINTS_VERSION
                                                   : CLUSTER_RECORD_BROKER_REGISTERED_VERSION;
+    if (!uuid_equal(founding_id, cluster_id)) {
+        version = CLUSTER_RECORD_BROKER_FOUNDING_ID_VERSION;
+    }
     cluster_record_begin_version(writer, CLUSTER_RECORD_BROKER_REGISTERED, version);
     broker_registered_record_encode(&record, version, writer);
 }

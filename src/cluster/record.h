@@ -60,6 +60,8 @@ enum cluster_record_place {
 #define CLUSTER_RECORD_BROKER_REGISTERED_VERSION 3
 /* Only for brokers with named listeners, so that older brokers can read all other registrations. */
 #define CLUSTER_RECORD_BROKER_ENDPOINTS_VERSION 4
+/* Only for a founding id other than the cluster id, which needs CLUSTER_LEVEL_FOUNDING_ID. */
+#define CLUSTER_RECORD_BROKER_FOUNDING_ID_VERSION 5
 /* Only for records that set a text, which needs CLUSTER_LEVEL_QUEUES. */
 #define CLUSTER_RECORD_GROUP_CONFIG_TEXTS_VERSION 1
 
@@ -81,7 +83,7 @@ void cluster_record_frame_end(struct wire_writer *writer, size_t position);
 
 /* Writes a whole BROKER_REGISTERED record, which logs and snapshots share. */
 void cluster_record_write_broker(struct wire_writer *writer, const struct cluster_broker *broker,
-                                 const struct uuid *cluster_id);
+                                 const struct uuid *cluster_id, const struct uuid *founding_id);
 
 /* Writes a whole BROKER_LEAVING record. */
 void cluster_record_write_leaving(struct wire_writer *writer, uint32_t broker_id, bool is_leaving);

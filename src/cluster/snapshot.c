@@ -104,7 +104,7 @@ static void write_broker(struct wire_writer *writer, const struct cluster_metada
                          const struct cluster_broker *broker)
 {
     size_t position = cluster_record_frame_begin(writer);
-    cluster_record_write_broker(writer, broker, &metadata->id);
+    cluster_record_write_broker(writer, broker, &metadata->id, &metadata->founding_id);
     cluster_record_frame_end(writer, position);
     if (broker->drain != CLUSTER_DRAIN_NONE) {
         position = cluster_record_frame_begin(writer);

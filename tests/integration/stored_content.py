@@ -3,7 +3,7 @@
 Run as a program, it makes an archive for released/ with any build of the broker:
 
     /usr/bin/python3 tests/integration/stored_content.py FLOTILLAD ARCHIVE [--no-users] [--no-transactions] [--no-queues] [--no-archive]
-        [--no-registry] [--no-recovery] [--no-balance] [--no-recycling]
+        [--no-registry] [--no-recovery] [--no-balance] [--no-recycling] [--cluster-id ID]
 
 Archives never change, so check() must go on accepting what fill() wrote at any time."""
 import argparse
@@ -259,11 +259,14 @@ def main():
     parser.add_argument("--no-balance", action="store_true", help="for builds without drains and explicit assignments")
     parser.add_argument("--no-recovery", action="store_true", help="for builds whose recovery skips no ids")
     parser.add_argument("--no-recycling", action="store_true", help="for builds without recycled segments")
+    parser.add_argument("--cluster-id", help="founds the cluster with this id")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as directory:
         cluster = Cluster(directory, registry=not options.no_registry, **CONFIG, **({} if options.no_users else USERS))
         for broker in cluster.brokers.values():
             broker.program = options.program
+            if options.cluster_id:
+                broker.extra["founding_cluster_id"] = options.cluster_id
             if not options.no_recycling:
                 broker.extra.update(recycling.CONFIG)
             if not options.no_queues:

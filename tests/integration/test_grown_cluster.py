@@ -1,9 +1,14 @@
 """A cluster has grown from one broker, which then loses its disk."""
+import shutil
+
 import pytest
 from cluster import wait_for
 
 SECOND_CLUSTER = "has founded a second cluster"
 FOREIGN = "was founded separately"
+CHOSEN = {"founding_cluster_id": "MkU3OEVBNTcwNTJENDM2Qg"}
+CONFIGS = {"random id": {}, "chosen id": CHOSEN, "no founding id": CHOSEN | {"founding_level": 13}}
+with_every_id = pytest.mark.parametrize("config", CONFIGS.values(), ids=CONFIGS)
 
 
 def problems(broker):
@@ -45,7 +50,7 @@ def check_refusal_at_start(broker):
     assert not broker.log_has("Connected to broker")
 
 
-@pytest.mark.parametrize("config", [{}, {"founding_cluster_id": "MkU3OEVBNTcwNTJENDM2Qg"}], ids=["random id", "chosen id"])
+@with_every_id
 def test_a_second_cluster_does_not_merge_with_the_first(make_cluster, config):
     cluster = grow(found(make_cluster(tls=False, **config)))
     first, *others = cluster.brokers.values()
@@ -64,15 +69,17 @@ def test_a_second_cluster_does_not_merge_with_the_first(make_cluster, config):
     name_controllers(cluster, 1, 2, 3)
     first.start()
     assert first.ended() == 3
-    if not config:
+    if "founding_level" not in config:
+        cluster.extra.pop("founding_cluster_id", None)
         (first.directory / "meta").unlink()
         check_refusal_at_start(first)
     first.replace_disk()
     check_orders(cluster)
 
 
-def test_a_broker_that_has_joined_a_second_cluster_stays_out_after_a_restart(make_cluster):
-    cluster = grow(found(make_cluster(tls=False)))
+@with_every_id
+def test_a_broker_that_has_joined_a_second_cluster_stays_out_after_a_restart(make_cluster, config):
+    cluster = grow(found(make_cluster(tls=False, **config)))
     first, survivor, third = cluster.brokers.values()
     for broker in first, survivor, third:
         broker.kill()
@@ -116,8 +123,9 @@ def test_a_forgotten_broker_ends_no_founder_of_a_rebuilt_cluster(make_cluster):
     assert len(founders[0].status("/v1/cluster")["brokers"]) == 3
 
 
-def test_the_first_broker_stays_a_member_without_its_meta(make_cluster):
-    cluster = grow(found(make_cluster(tls=False)))
+@with_every_id
+def test_the_first_broker_stays_a_member_without_its_meta(make_cluster, config):
+    cluster = grow(found(make_cluster(tls=False, **config)))
     first = cluster.brokers[1]
     first.stop()
     (first.directory / "meta").unlink()
@@ -125,7 +133,11 @@ def test_the_first_broker_stays_a_member_without_its_meta(make_cluster):
     cluster.wait_until_ready()
     cluster.brokers[2].replace_disk()  # gets the new list of founders
     cluster.wait_until_ready()
-    check_orders(cluster.kill_and_restart())
+    cluster.kill_and_restart().tool("cluster", "may-stop", 3, "--allow-unreplicated", "--wait", "1m")
+    cluster.brokers[3].stop()
+    shutil.rmtree(cluster.brokers[3].directory / "groups" / "1")  # leaves it only the old list
+    cluster.brokers[3].start()
+    check_orders(cluster)
     assert FOREIGN not in cluster.all_logs()
 
 

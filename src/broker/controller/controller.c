@@ -259,10 +259,19 @@ static void start_group(struct broker_shard *shard, bool join)
     replica_group_start(shard->replicas, &spec, group_started, controller);
 }
 
+/* A sole controller that has lost `meta` has no broker to join.  It starts as the founder, so that
+ * a missing replica counts as lost. */
+static bool was_sole_founder(const struct broker_shard *shard)
+{
+    const struct data_directory_founder *founders = NULL;
+    return controller_is_alone(shard) && founding_founders(shard->founding, &founders) == 1 &&
+           founders[0].broker_id == shard->broker_id && uuid_is_zero(&founders[0].directory_id);
+}
+
 static void founders_known(void *context)
 {
     struct broker_shard *shard = context;
-    start_group(shard, !founding_is_founder(shard->founding));
+    start_group(shard, !founding_is_founder(shard->founding) && !was_sole_founder(shard));
 }
 
 void controller_start_again(struct broker_shard *shard)

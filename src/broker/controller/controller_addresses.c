@@ -21,11 +21,11 @@ static void read_on(struct controller_addresses *addresses, struct replica_group
 static void take_record(struct broker_shard *shard, const struct wire_record *record)
 {
     struct cluster_broker broker;
-    struct uuid cluster_id;
+    struct uuid founding_id;
     if (record->value.length > 0 &&
         cluster_record_names_broker(record->value.data, (size_t)record->value.length, &broker,
-                                    &cluster_id)) {
-        founding_note_registration(shard->founding, &broker, &cluster_id);
+                                    &founding_id)) {
+        founding_note_registration(shard->founding, &broker, &founding_id);
         struct wire_string host = wire_string_from(broker.peer_host);
         peer_links_introduce(shard->links, broker.id, host, broker.peer_port);
     }

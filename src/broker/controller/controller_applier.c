@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/controller/forward.h"
+#include "broker/controller/founding.h"
 #include "broker/controller/registration.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/route/leader_table.h"
@@ -186,6 +187,9 @@ static void apply_record(struct controller *controller, const struct wire_record
     bool skipped_at_random = skips_at_random(shard->metadata);
     take_update(shard, METADATA_RECORD, data, length, &change);
     post_metadata(shard, METADATA_RECORD, buf, data, length);
+    if (change.kind == CLUSTER_CHANGE_BROKER) {
+        founding_note_applied_registration(shard->founding);
+    }
     controller->has_skipped_ids |=
         controller->leadership.is_leader && change.kind == CLUSTER_CHANGE_IDS_SKIPPED;
     if (!skipped_at_random && skips_at_random(shard->metadata)) {

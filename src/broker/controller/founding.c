@@ -46,7 +46,7 @@ struct founding {
     bool is_stopping;
     struct data_directory_founder founders[DATA_DIRECTORY_FOUNDERS_MAX]; /* durable */
     uint32_t founder_count;
-    struct uuid told_cluster_id; /* of the broker that has told the founders */
+    struct uuid told_founding_id; /* of the broker that has told the founders */
     void (*done)(void *context);
     void *context;
 };
@@ -203,8 +203,12 @@ static void take_response(struct founding_peer *peer, struct wire_cursor *cursor
         return;
     }
     if (response.founders_count > 0) {
+        const struct peer_origin *origin = peer_client_origin(peer->client);
+        if (origin->founding == PEER_FOUNDING_PENDING) {
+            return; /* the next round gets the founding id too */
+        }
         if (!founding->is_writing && founding->founder_count == 0) {
-            founding->told_cluster_id = peer_client_metadata_id(peer->client);
+            founding->told_founding_id = origin->founding_id;
         }
         if (!take_founders(founding, &response)) {
             trace_warn("broker %" PRIu32
@@ -402,47 +406,47 @@ bool founding_is_founder(const struct founding *founding)
 
 /* ---- The origin ---- */
 
-/* A sole controller names itself as founder again after the loss of `meta`.  Later starts see that
- * its directory has registered after the first partitions. */
-static bool has_replaced_list(const struct founding *founding)
-{
-    const struct data_directory *directory = &founding->shard->broker->directory;
-    uint64_t first_group_id = directory->first_founded_group_id;
-    return founding->founder_count == 1 && founding_is_founder(founding) &&
-           (directory->is_renewed || (first_group_id != DATA_DIRECTORY_NO_LIMIT &&
-                                      first_group_id > CLUSTER_FIRST_PARTITION_GROUP_ID));
-}
-
-static void publish_origin(struct founding *founding, const struct uuid *cluster_id)
+static void publish_origin(struct founding *founding, const struct uuid *founding_id)
 {
     struct broker *broker = founding->shard->broker;
     if (broker->knows_origin || founding->is_stopping) {
         return;
     }
-    if (!has_replaced_list(founding)) {
-        broker->founding_id = founding->founders[0].directory_id;
-        broker->is_founder = founding_is_founder(founding);
-    }
-    struct uuid applied = cluster_metadata_id(founding->shard->metadata);
-    broker->logged_cluster_id = uuid_is_zero(&applied) ? *cluster_id : applied;
+    broker->founder_directory_id = founding->founders[0].directory_id;
+    broker->is_founder = founding_is_founder(founding);
+    struct uuid applied = cluster_founding_id(founding->shard->metadata);
+    broker->logged_founding_id = uuid_is_zero(&applied) ? *founding_id : applied;
     atomic_store(&broker->knows_origin, true);
     peer_links_redial(founding->shard, 0, &(struct uuid){0});
 }
 
 void founding_note_registration(struct founding *founding, const struct cluster_broker *broker,
-                                const struct uuid *cluster_id)
+                                const struct uuid *founding_id)
 {
     /* The first registration proposes its incarnation as the id, and another founder's may win. */
     bool may_be_overwritten = founding->founder_count > 1 && founding_is_founder(founding) &&
-                              uuid_equal(cluster_id, &broker->incarnation);
+                              uuid_equal(founding_id, &broker->incarnation);
     if (!may_be_overwritten) {
-        publish_origin(founding, cluster_id);
+        publish_origin(founding, founding_id);
     }
 }
 
 void founding_note_end_of_log(struct founding *founding)
 {
-    publish_origin(founding, &founding->told_cluster_id);
+    /* A sole founder needs no link for its first registration, so its links wait for the id. */
+    const struct broker_shard *shard = founding->shard;
+    bool founds_alone =
+        founding->founder_count == 1 && founding_is_founder(founding) &&
+        shard->broker->directory.first_founded_group_id == DATA_DIRECTORY_NO_LIMIT &&
+        cluster_broker_count(shard->metadata) == 0;
+    if (!founds_alone) {
+        publish_origin(founding, &founding->told_founding_id);
+    }
+}
+
+void founding_note_applied_registration(struct founding *founding)
+{
+    publish_origin(founding, &founding->told_founding_id);
 }
 
 const struct shard_service founding_service = {

@@ -47,8 +47,9 @@ bool founding_is_founder(const struct founding *founding);
 /* The broker's links wait for its origin (peer/peer_origin.h).  A start therefore reports the
  * registrations in the controller log in order, and then that it can read no more. */
 void founding_note_registration(struct founding *founding, const struct cluster_broker *broker,
-                                const struct uuid *cluster_id);
+                                const struct uuid *founding_id);
 void founding_note_end_of_log(struct founding *founding);
+void founding_note_applied_registration(struct founding *founding);
 
 /* ---- The rule ---- */
 

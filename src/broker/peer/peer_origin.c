@@ -12,18 +12,24 @@ struct peer_origin peer_origin_own(const struct broker_shard *shard)
     if (!atomic_load(&broker->knows_origin)) {
         return (struct peer_origin){.founding = PEER_FOUNDING_PENDING};
     }
-    struct uuid applied = cluster_metadata_id(shard->metadata);
+    struct uuid applied = cluster_founding_id(shard->metadata);
+    const struct uuid *id = uuid_is_zero(&applied) ? &broker->logged_founding_id : &applied;
     return (struct peer_origin){
         .founding = broker->is_founder ? PEER_FOUNDING_FOUNDER : PEER_FOUNDING_JOINED,
-        .founding_id = broker->founding_id,
-        .metadata_id = uuid_is_zero(&applied) ? broker->logged_cluster_id : applied,
-        .is_id_chosen = !uuid_is_zero(&shard->config->founding_cluster_id),
+        .founder_directory_id = broker->founder_directory_id,
+        .founding_id = *id,
+        .is_id_chosen = uuid_equal(id, &shard->config->founding_cluster_id),
     };
 }
 
 static bool differ(const struct uuid *one, const struct uuid *other)
 {
     return !uuid_is_zero(one) && !uuid_is_zero(other) && !uuid_equal(one, other);
+}
+
+static bool has_random_id(const struct peer_origin *origin)
+{
+    return !uuid_is_zero(&origin->founding_id) && !origin->is_id_chosen;
 }
 
 enum peer_origin_verdict peer_origin_compare(const struct peer_origin *one,
@@ -35,14 +41,9 @@ enum peer_origin_verdict peer_origin_compare(const struct peer_origin *one,
     if (one->founding == PEER_FOUNDING_PENDING || other->founding == PEER_FOUNDING_PENDING) {
         return PEER_ORIGIN_UNDECIDED;
     }
-    if (!one->is_id_chosen && !other->is_id_chosen && !uuid_is_zero(&one->metadata_id) &&
-        uuid_equal(&one->metadata_id, &other->metadata_id)) {
-        return PEER_ORIGIN_COMPATIBLE;
-    }
-    /* Without a founder the lists prove nothing: a sole controller replaces a lost list. */
-    bool has_founder =
-        one->founding == PEER_FOUNDING_FOUNDER || other->founding == PEER_FOUNDING_FOUNDER;
-    bool is_foreign = differ(&one->metadata_id, &other->metadata_id) ||
-                      (has_founder && differ(&one->founding_id, &other->founding_id));
+    bool ids_decide = has_random_id(one) && has_random_id(other);
+    bool is_foreign =
+        differ(&one->founding_id, &other->founding_id) ||
+        (!ids_decide && differ(&one->founder_directory_id, &other->founder_directory_id));
     return is_foreign ? PEER_ORIGIN_FOREIGN : PEER_ORIGIN_COMPATIBLE;
 }

@@ -20,7 +20,7 @@ struct broker_shard;
 /* The values travel in BrokerProfile. */
 enum peer_founding {
     PEER_FOUNDING_UNTOLD,  /* an earlier build */
-    PEER_FOUNDING_PENDING, /* the broker still looks for the founders, or reads its log */
+    PEER_FOUNDING_PENDING, /* the broker looks for the founders, reads its log, or founds alone */
     PEER_FOUNDING_JOINED,
     PEER_FOUNDING_FOUNDER, /* its log began with this list of founders */
 };
@@ -28,9 +28,9 @@ enum peer_founding {
 /* A zero id is unknown. */
 struct peer_origin {
     enum peer_founding founding;
-    struct uuid founding_id; /* the directory id of the first founder */
-    struct uuid metadata_id; /* the cluster id for clients */
-    bool is_id_chosen; /* the config has founding_cluster_id, so a second cluster gets it too */
+    struct uuid founder_directory_id; /* of the first founder */
+    struct uuid founding_id;          /* cluster_founding_id() */
+    bool is_id_chosen; /* that id is founding_cluster_id, so a second cluster can get it too */
 };
 
 enum peer_origin_verdict {

@@ -196,9 +196,9 @@ void peer_client_send(struct peer_client *client, struct wire_writer *request,
     }
 }
 
-struct uuid peer_client_metadata_id(const struct peer_client *client)
+const struct peer_origin *peer_client_origin(const struct peer_client *client)
 {
-    return client->dial.profile.origin.metadata_id;
+    return &client->dial.profile.origin;
 }
 
 bool peer_client_lacks(const struct peer_client *client, int16_t type, int16_t version)

@@ -48,8 +48,8 @@ void peer_client_send(struct peer_client *client, struct wire_writer *request,
                       peer_response_handler handle, void *context);
 /* Returns true when the hello has shown that the broker does not serve this request. */
 bool peer_client_lacks(const struct peer_client *client, int16_t type, int16_t version);
-/* Returns the cluster id for clients that the hello has shown; zero: unknown. */
-struct uuid peer_client_metadata_id(const struct peer_client *client);
+/* Returns the broker's origin, as the hello has shown it. */
+const struct peer_origin *peer_client_origin(const struct peer_client *client);
 /* Fails all unanswered requests and closes; on_closed follows. */
 void peer_client_close(struct peer_client *client);
 /* Closes as soon as all requests so far are answered. */

@@ -75,8 +75,8 @@ struct broker {
     _Atomic uint32_t shards_with_hung_disk; /* disk_probe.h */
 
     /* Shard 0 writes the first three once, before it sets the last (peer/peer_origin.h). */
-    struct uuid founding_id;
-    struct uuid logged_cluster_id;
+    struct uuid founder_directory_id;
+    struct uuid logged_founding_id;
     bool is_founder;
     _Atomic bool knows_origin;
 

@@ -450,6 +450,10 @@ static const char *doubt_of(const struct data_directory *directory,
 static void assume_founders(struct data_directory *directory, const struct broker_config *config)
 {
     struct data_directory_founder *founders = directory->founders;
+    if (config->controller_count == 0) {
+        founders[directory->founder_count++] =
+            (struct data_directory_founder){.broker_id = config->broker_id};
+    }
     for (size_t i = 0; i < config->controller_count && i < DATA_DIRECTORY_FOUNDERS_MAX; i++) {
         uint32_t at = directory->founder_count++;
         for (; at > 0 && founders[at - 1].broker_id > config->controllers[i].id; at--) {
@@ -504,7 +508,7 @@ bool data_directory_open(struct data_directory *directory, const struct broker_c
     directory->is_loss_accepted = files.meta == -ENOENT;
     int result = files.meta == -ENOENT ? sync_name(directory) : 0;
     result = result != 0 ? result : identity_settle(directory, &files, fresh_id);
-    if (directory->is_renewed && directory->founder_count == 0 && config->controller_count > 1) {
+    if (directory->is_renewed && directory->founder_count == 0) {
         assume_founders(directory, config);
     }
     const char *name = result != 0 ? COMMIT_CHECKPOINT_NAME : "meta";

@@ -14,7 +14,7 @@ static void tell_capacity(struct cluster_metadata *metadata, uint32_t id, uint32
     broker.replicas_max = replicas_max;
     wire_writer_init(&writer, 64);
     struct uuid cluster = cluster_metadata_id(metadata);
-    cluster_record_write_broker(&writer, &broker, &cluster);
+    cluster_record_write_broker(&writer, &broker, &cluster, &cluster);
     struct cluster_change change = fixture_apply(metadata, &writer);
     assert_int_equal(change.kind, CLUSTER_CHANGE_BROKER);
     assert_int_equal(cluster_broker_find(metadata, id)->replicas_max, replicas_max);

@@ -178,7 +178,7 @@ static void the_first_version_of_a_profile_skips_later_fields(void **state)
     profile.generation = 7;
     profile.caller_generation = 8;
     profile.founding = 3;
-    profile.founding_id = profile.metadata_id = uuid_from_random(1, 2);
+    profile.founding_id = profile.founder_directory = uuid_from_random(1, 2);
     profile.knows_caller = profile.is_sole_controller = profile.is_id_chosen = true;
     wire_writer_init(&writer, 0);
     broker_profile_record_encode(&profile, BROKER_PROFILE_VERSION_MAX, &writer);
