@@ -20,7 +20,7 @@ broker_sim = executable('broker_sim',
   sim_last_words,
   include_directories: cluster_sim_include,
   dependencies: [sim_world_dependency, admin_dependency])
-# A higher priority starts a long test early.  Under sanitizers, the suite many_seeds runs only in .ci/full.
+# A higher priority starts a long test early.  The suite many_seeds runs only in .ci/full.
 test('broker_sim', broker_sim, args: ['--seed', '1', '--seeds', '40'], suite: 'sim', timeout: 300, priority: 1)
 test('broker_sim_more_seeds', broker_sim, args: ['--seed', '41', '--seeds', '60'], suite: ['sim', 'many_seeds'],
   timeout: 300)
