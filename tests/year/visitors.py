@@ -1,5 +1,6 @@
 """Short-lived applications on librdkafka. Each has a new topic, transactional id, group and connections. It deletes its topic, and
 leaves its id, its group and its records in a common topic to expire."""
+import contextlib
 import time
 
 from application import Application
@@ -20,6 +21,10 @@ REMAINS = {"groups": ("group", "list"), "transactional ids": ("transaction", "li
 UNANSWERED = {KafkaError._TRANSPORT, KafkaError._TIMED_OUT, KafkaError._TIMED_OUT_QUEUE, KafkaError._WAIT_COORD,
               KafkaError.REQUEST_TIMED_OUT, KafkaError.NOT_CONTROLLER, KafkaError.NOT_COORDINATOR, KafkaError.COORDINATOR_NOT_AVAILABLE,
               KafkaError.COORDINATOR_LOAD_IN_PROGRESS}
+
+
+class CoordinatorMovedError(Exception):
+    """librdkafka does not repeat an OffsetFetch after NOT_COORDINATOR, so the consumer must start again."""
 
 
 def repeat(request, done_already=None):
@@ -65,25 +70,29 @@ class Visitors(Application):
     def consume(self, name):
         def has_all():
             for record in consumer.consume(100, 0):
+                if record.error() and record.error().code() == KafkaError.NOT_COORDINATOR:
+                    raise CoordinatorMovedError
                 assert not record.error(), record.error()
                 found[record.partition(), record.offset()] = record.partition(), int(record.key())
             return len(found) >= PARTITIONS * BATCHES
 
         found = {}
-        consumer = Consumer(self.librdkafka(USER) | CONSUMER | {"group.id": name})
-        repeat(lambda: consumer.commit(offsets=[TopicPartition(CATALOGUE, 0, 0)], asynchronous=False))
-        consumer.subscribe([name])
-        wait_for(lambda: has_all() or consumer.assignment(), f"the assignment of {name}")
-        wait_for(has_all, f"the records of {name}")
+        with contextlib.closing(Consumer(self.librdkafka(USER) | CONSUMER | {"group.id": name})) as consumer:
+            repeat(lambda: consumer.commit(offsets=[TopicPartition(CATALOGUE, 0, 0)], asynchronous=False))
+            consumer.subscribe([name])
+            wait_for(lambda: has_all() or consumer.assignment(), f"the assignment of {name}")
+            wait_for(has_all, f"the records of {name}")
         assert sorted(found.values()) == [(partition, number) for partition in range(PARTITIONS) for number in range(BATCHES)]
-        consumer.close()
 
     def step(self):
         name = f"{USER}-{self.results}"
         topic = NewTopic(name, PARTITIONS, config=CONFIGS[self.results % len(CONFIGS)])
         repeat(lambda: self.administer(AdminClient.create_topics, topic), KafkaError.TOPIC_ALREADY_EXISTS)
         self.produce(name)
-        self.consume(name)
+        try:
+            self.consume(name)
+        except CoordinatorMovedError:
+            self.consume(name)
         repeat(lambda: self.administer(AdminClient.delete_topics, name), KafkaError.UNKNOWN_TOPIC_OR_PART)
         self.results += 1
 
