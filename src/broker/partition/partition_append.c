@@ -220,7 +220,8 @@ enum wire_error partition_check_replicas(const struct partition *partition, bool
     return WIRE_ERROR_NONE;
 }
 
-/* A client's request has found the topic in this broker's metadata; an appender's batch has not. */
+/* A client's request has found the topic in the metadata of some shard of this broker; an
+ * appender's batch has not. */
 static bool knows_rules(const struct partition *partition)
 {
     return partition->shard->metadata_is_loaded &&
@@ -235,7 +236,8 @@ static enum wire_error check(const struct partition *partition, struct produce_i
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
-    if (request_of(item)->scatter.request == NULL && !knows_rules(partition)) {
+    if (request_of(item)->scatter.request == NULL ? !knows_rules(partition)
+                                                  : !partition->knows_rules) {
         return WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
     enum topic_writer writer = request_of(item)->writer;
