@@ -103,6 +103,7 @@ void fleet_load(struct fleet *fleet, uint32_t kilobytes_a_second)
                                              .window = 5,
                                              .timeout_ms = 5000};
     fleet->bulk = sim_producer_new(fleet->clients[BULK_CLIENT], &options);
+    fleet->is_loaded = kilobytes_a_second > 1;
 }
 
 void fleet_saturate(struct fleet *fleet, uint32_t partitions)
@@ -273,25 +274,24 @@ static void check_liveness(struct fleet *fleet, uint64_t struck_ns)
     }
 }
 
-static void check_rest(struct fleet *fleet)
+/* Returns whether leaders and replicas have stayed in place.  The network must then be quiet. */
+static bool rests(struct fleet *fleet)
 {
     struct sim_host *witness = sim_host_at(fleet->world, fleet->witness);
     struct sim_network_stats before;
     struct sim_network_stats after;
-    uint64_t changes = inspect_metadata(witness, 0).changes;
+    struct inspected_metadata first = inspect_metadata(witness, 0);
     sim_network_stats(fleet->world, &before);
-    if (!fleet_pass(fleet, REST_SECONDS * FLEET_SECOND)) {
-        return;
+    if (!fleet_pass(fleet, REST_SECONDS * FLEET_SECOND) || first.moving > 0 ||
+        inspect_metadata(witness, 0).changes != first.changes) {
+        return false;
     }
     sim_network_stats(fleet->world, &after);
-    if (inspect_metadata(witness, 0).changes != changes ||
-        inspect_metadata(witness, 0).moving > 0) {
-        sim_world_fail(fleet->world, "rest: leaders or replicas still move");
-    }
     if (after.bytes - before.bytes > QUIET_BYTES_A_BROKER_SECOND * REST_SECONDS * fleet->size) {
         sim_world_fail(fleet->world, "rest: the network has carried %" PRIu64 " bytes",
                        after.bytes - before.bytes);
     }
+    return true;
 }
 
 static bool has_read_all(struct fleet *fleet)
@@ -321,17 +321,17 @@ static void check_safety(struct fleet *fleet)
  * moment, and then replicas should move.  So the probe pauses while such a fleet comes to rest. */
 static void await_rest(struct fleet *fleet)
 {
-    bool pauses = fleet->bulk != NULL && fleet->size > 3;
+    bool pauses = fleet->is_loaded && fleet->size > 3;
     if (pauses) {
         fleet->probe_due_ns = UINT64_MAX;
         sim_producer_quiet(fleet->probe);
     }
-    if (fleet_pass(fleet, SETTLE_NS)) {
-        check_rest(fleet);
+    if (fleet_pass(fleet, SETTLE_NS) && !rests(fleet)) {
+        sim_world_fail(fleet->world, "rest: leaders or replicas still move");
     }
-    if (pauses) {
-        fleet->probe_due_ns = 0;
-        (void)fleet_pass(fleet, SETTLE_NS);
+    fleet->probe_due_ns = 0;
+    if (pauses && fleet_pass(fleet, SETTLE_NS)) {
+        (void)rests(fleet);
     }
 }
 
