@@ -414,8 +414,7 @@ static void publish_origin(struct founding *founding, const struct uuid *foundin
     }
     broker->founder_directory_id = founding->founders[0].directory_id;
     broker->is_founder = founding_is_founder(founding);
-    struct uuid applied = cluster_founding_id(founding->shard->metadata);
-    broker->logged_founding_id = uuid_is_zero(&applied) ? *founding_id : applied;
+    broker->logged_founding_id = peer_origin_founding_id(founding->shard, founding_id);
     atomic_store(&broker->knows_origin, true);
     peer_links_redial(founding->shard, 0, &(struct uuid){0});
 }
@@ -427,7 +426,8 @@ void founding_note_registration(struct founding *founding, const struct cluster_
     bool may_be_overwritten = founding->founder_count > 1 && founding_is_founder(founding) &&
                               uuid_equal(founding_id, &broker->incarnation);
     if (!may_be_overwritten) {
-        publish_origin(founding, founding_id);
+        publish_origin(founding,
+                       uuid_is_zero(founding_id) ? &founding->shard->cluster_id : founding_id);
     }
 }
 

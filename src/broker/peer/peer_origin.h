@@ -30,7 +30,7 @@ struct peer_origin {
     enum peer_founding founding;
     struct uuid founder_directory_id; /* of the first founder */
     struct uuid founding_id;          /* cluster_founding_id() */
-    bool is_id_chosen; /* that id is founding_cluster_id, so a second cluster can get it too */
+    bool is_id_chosen; /* the broker's config would give a second cluster the same founding id */
 };
 
 enum peer_origin_verdict {
@@ -39,6 +39,9 @@ enum peer_origin_verdict {
     PEER_ORIGIN_FOREIGN,
 };
 
+/* Returns the founding id of the shard's metadata, or fallback while that has no broker.  In a
+ * cluster that stores no id, it follows from the name. */
+struct uuid peer_origin_founding_id(const struct broker_shard *shard, const struct uuid *fallback);
 struct peer_origin peer_origin_own(const struct broker_shard *shard);
 enum peer_origin_verdict peer_origin_compare(const struct peer_origin *one,
                                              const struct peer_origin *other);

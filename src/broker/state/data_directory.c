@@ -445,6 +445,12 @@ static const char *doubt_of(const struct data_directory *directory,
                " belongs to another directory";
 }
 
+/* Such a broker takes no part in a founding, so it can ask for the true list of founders. */
+static bool names_one_other(const struct broker_config *config)
+{
+    return config->controller_count == 1 && config->controllers[0].id != config->broker_id;
+}
+
 /* Replaces a lost list of founders by one that names no existing directory.  Otherwise brokers with
  * empty directories would take this one for new too, and found a second controller group. */
 static void assume_founders(struct data_directory *directory, const struct broker_config *config)
@@ -508,7 +514,7 @@ bool data_directory_open(struct data_directory *directory, const struct broker_c
     directory->is_loss_accepted = files.meta == -ENOENT;
     int result = files.meta == -ENOENT ? sync_name(directory) : 0;
     result = result != 0 ? result : identity_settle(directory, &files, fresh_id);
-    if (directory->is_renewed && directory->founder_count == 0) {
+    if (directory->is_renewed && directory->founder_count == 0 && !names_one_other(config)) {
         assume_founders(directory, config);
     }
     const char *name = result != 0 ? COMMIT_CHECKPOINT_NAME : "meta";
