@@ -3,6 +3,8 @@ import shutil
 
 import pytest
 from cluster import wait_for
+from release_build import BEFORE
+from test_upgrade import broker_of
 
 SECOND_CLUSTER = "has founded a second cluster"
 FOREIGN = "was founded separately"
@@ -26,13 +28,17 @@ def found(cluster):
     return cluster
 
 
-def grow(cluster):
+def populate(cluster):
     for broker in cluster.brokers.values():
         if not broker.is_running():
             broker.start()
     cluster.wait_until_ready()
     cluster.create_topic("orders", replication=3)
     cluster.tool("produce", "orders", "-v", "old")
+
+
+def grow(cluster):
+    populate(cluster)
     cluster.tool("cluster", "may-stop", 1, "--allow-unreplicated", "--wait", "1m")
     return cluster
 
@@ -138,6 +144,24 @@ def test_the_first_broker_stays_a_member_without_its_meta(make_cluster, config):
     shutil.rmtree(cluster.brokers[3].directory / "groups" / "1")  # leaves it only the old list
     cluster.brokers[3].start()
     check_orders(cluster)
+    assert FOREIGN not in cluster.all_logs()
+
+
+def test_an_upgrade_keeps_members_whose_lists_of_founders_differ(make_cluster):
+    cluster = make_cluster(tls=False, **CHOSEN)
+    first = cluster.brokers[1]
+    newest = first.program
+    for broker in cluster.brokers.values():
+        broker.program = broker_of(BEFORE)
+    populate(found(cluster))
+    wait_for(lambda: cluster.tool("cluster", "status").stdout.count("live  controller") == 3, "three voters")
+    first.stop()
+    (first.directory / "meta").unlink()
+    first.start()
+    cluster.wait_until_ready()
+    for broker in cluster.brokers.values():
+        broker.program = newest
+    check_orders(cluster.kill_and_restart())
     assert FOREIGN not in cluster.all_logs()
 
 
