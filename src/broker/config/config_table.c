@@ -32,7 +32,8 @@ static const struct config_row rows[] = {
          "alone."),
     UINT("founding_level", founding_level, "0", 0, INT16_MAX, "",
          "Highest feature level (flotilla.version) at which this broker founds a new cluster. 0: "
-         "the newest. A lower level lets older releases join. No effect on a cluster that exists."),
+         "the newest. A lower level lets older releases join. An existing cluster keeps its level. "
+         "Do not remove this key from a config with founding_cluster_id."),
     UINT("founding_transaction_version", founding_transaction_version, "2", 0, 2, "",
          "Highest level of transaction.version at which this broker founds a new cluster. Below 2, "
          "clients use transactions v1. No effect on a cluster that exists."),
