@@ -23,7 +23,6 @@
 #define ONE_APPEND_BYTES (4 << 20)
 #define SEEDS_A_FAULT 1000000
 #define FAULTS_IN_TURN 12
-#define SETTLE_NS (15 * FLEET_SECOND)
 #define REST_SECONDS 10
 #define QUIET_BYTES_A_BROKER_SECOND 40000ULL
 
@@ -103,7 +102,6 @@ void fleet_load(struct fleet *fleet, uint32_t kilobytes_a_second)
                                              .window = 5,
                                              .timeout_ms = 5000};
     fleet->bulk = sim_producer_new(fleet->clients[BULK_CLIENT], &options);
-    fleet->is_loaded = kilobytes_a_second > 1;
 }
 
 void fleet_saturate(struct fleet *fleet, uint32_t partitions)
@@ -274,24 +272,25 @@ static void check_liveness(struct fleet *fleet, uint64_t struck_ns)
     }
 }
 
-/* Returns whether leaders and replicas have stayed in place.  The network must then be quiet. */
-static bool rests(struct fleet *fleet)
+static void check_rest(struct fleet *fleet)
 {
     struct sim_host *witness = sim_host_at(fleet->world, fleet->witness);
     struct sim_network_stats before;
     struct sim_network_stats after;
-    struct inspected_metadata first = inspect_metadata(witness, 0);
+    uint64_t changes = inspect_metadata(witness, 0).changes;
     sim_network_stats(fleet->world, &before);
-    if (!fleet_pass(fleet, REST_SECONDS * FLEET_SECOND) || first.moving > 0 ||
-        inspect_metadata(witness, 0).changes != first.changes) {
-        return false;
+    if (!fleet_pass(fleet, REST_SECONDS * FLEET_SECOND)) {
+        return;
     }
     sim_network_stats(fleet->world, &after);
+    if (inspect_metadata(witness, 0).changes != changes ||
+        inspect_metadata(witness, 0).moving > 0) {
+        sim_world_fail(fleet->world, "rest: leaders or replicas still move");
+    }
     if (after.bytes - before.bytes > QUIET_BYTES_A_BROKER_SECOND * REST_SECONDS * fleet->size) {
         sim_world_fail(fleet->world, "rest: the network has carried %" PRIu64 " bytes",
                        after.bytes - before.bytes);
     }
-    return true;
 }
 
 static bool has_read_all(struct fleet *fleet)
@@ -317,24 +316,6 @@ static void check_safety(struct fleet *fleet)
     }
 }
 
-/* After a load, the probe's few bytes can take two brokers past the planner's tolerance at any
- * moment, and then replicas should move.  So the probe pauses while such a fleet comes to rest. */
-static void await_rest(struct fleet *fleet)
-{
-    bool pauses = fleet->is_loaded && fleet->size > 3;
-    if (pauses) {
-        fleet->probe_due_ns = UINT64_MAX;
-        sim_producer_quiet(fleet->probe);
-    }
-    if (fleet_pass(fleet, SETTLE_NS) && !rests(fleet)) {
-        sim_world_fail(fleet->world, "rest: leaders or replicas still move");
-    }
-    fleet->probe_due_ns = 0;
-    if (pauses && fleet_pass(fleet, SETTLE_NS)) {
-        (void)rests(fleet);
-    }
-}
-
 static void endure(struct fleet *fleet)
 {
     fleet_check_health(fleet, NULL);
@@ -347,9 +328,9 @@ static void endure(struct fleet *fleet)
     if (fleet_pass(fleet, 30 * FLEET_SECOND)) {
         fleet_check_health(fleet, fleet->fault->problem);
     }
-    await_rest(fleet);
-    if (sim_world_failure(fleet->world) == NULL) {
+    if (fleet_pass(fleet, 15 * FLEET_SECOND)) {
         check_liveness(fleet, struck_ns);
+        check_rest(fleet);
         check_safety(fleet);
     }
 }

@@ -3,7 +3,7 @@
  * fleet.h -- worlds of up to 30 brokers in three racks, with one fault that never heals.
  *
  * The other worlds heal before they demand progress.  Here a probe writes to every partition twice
- * a second, with one pause after a load.  These rules hold while the fault lasts:
+ * a second, and these rules hold while the fault lasts:
  *
  * - liveness: after a grace period, every write is acknowledged within a bound;
  * - health: the verdict is ok before the fault, and names its cause after 30 seconds;
@@ -35,7 +35,6 @@ struct fleet {
     struct sim_producer *bulk; /* NULL: none */
     struct sim_consumer *reader;
     uint64_t probe_due_ns;
-    bool is_loaded; /* with enough bytes for the planner to balance */
     bool is_creating;
 };
 
