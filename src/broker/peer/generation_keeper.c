@@ -96,12 +96,13 @@ int generations_load(struct broker *broker, struct generations *others)
     }
     buf_release(content);
     atomic_init(&broker->generation, newest);
+    atomic_init(&broker->synced_generation, 0);
     return result;
 }
 
 uint64_t generation_to_announce(const struct broker *broker)
 {
-    uint64_t generation = atomic_load(&broker->generation);
+    uint64_t generation = atomic_load(&broker->synced_generation);
     return generation > 0 ? generation - 1 : 0;
 }
 
@@ -133,6 +134,7 @@ static void record_written(struct io_work *work)
     }
     if (keeper->write_result == 0) {
         atomic_store(&keeper->shard->broker->generation, keeper->generation);
+        atomic_store(&keeper->shard->broker->synced_generation, keeper->generation);
     } else if (keeper->write_result != keeper->result_before) {
         trace_warn("cannot store the generation of the data directory: %s",
                    strerror(-keeper->write_result));

@@ -23,7 +23,8 @@ struct generations;
  */
 int generations_load(struct broker *broker, struct generations *others);
 /* Returns the generation that the other brokers may remember.  It lags one step, so that copies of
- * all brokers from about the same moment fit together. */
+ * all brokers from about the same moment fit together.  It is 0 until this process has synced one,
+ * because the records that the start has read may be only in the page cache. */
 uint64_t generation_to_announce(const struct broker *broker);
 
 extern const struct shard_service generation_keeper_service;

@@ -68,10 +68,13 @@ struct broker {
     /* A replica joins groups with a lower id instead of founding them (data_directory.h).  Shard 0
      * writes this. */
     _Atomic uint64_t first_founded_group_id;
-    _Atomic uint64_t generation;   /* of the data directory, durable; shard 0 writes this */
-    _Atomic bool lacks_controller; /* shard 0 writes this */
-    _Atomic uint8_t fitness;       /* enum fitness; shard 0 writes this */
-    _Atomic uint32_t hot_trip_ms;  /* HotTripMs of PeerPing */
+    /* The data directory's generation, and the newest that this process has synced (0: none).
+     * Shard 0 writes these. */
+    _Atomic uint64_t generation;
+    _Atomic uint64_t synced_generation;
+    _Atomic bool lacks_controller;          /* shard 0 writes this */
+    _Atomic uint8_t fitness;                /* enum fitness; shard 0 writes this */
+    _Atomic uint32_t hot_trip_ms;           /* HotTripMs of PeerPing */
     _Atomic uint32_t shards_with_hung_disk; /* disk_probe.h */
 
     /* Shard 0 writes the first three once, before it sets the last (peer/peer_origin.h). */
