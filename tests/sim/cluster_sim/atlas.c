@@ -18,22 +18,17 @@
 #include "cluster_sim/segment_damage.h"
 #include "cluster_sim/signals.h"
 #include "cluster_sim/wrong_clock.h"
-#include "log/compaction/compaction.h"
-#include "replica/group.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define MS 1000000ull
 #define EXCUSE_NS (60000 * MS)
-#define ROT_PATH_SIZE 128
 #define SECTOR_BYTES 512u
 #define DAY_MS INT64_C(86400000)
 #define AHEAD_DAYS_MAX 60
 #define DELAY_CLOCK_HOST 1 /* the only host with clock faults while there are delay topics */
 #define IN_SYNC_NS (2000 * MS)
-#define GROUPS_PREFIX "data/groups/"
 
 struct atlas {
     struct cluster_sim *sim;
@@ -41,14 +36,14 @@ struct atlas {
     bool is_scheduled;
     uint64_t faults;
     struct list reliefs;
-    uint32_t injured;             /* the host that lost its disk or a part of it; 0: none */
-    bool is_wiped;                /* the injured host lost its whole disk */
-    bool replaces;                /* an operator replaces one disk after the other */
-    bool trusts_readiness;        /* the operator waits for /readyz, not for replicas in sync */
-    uint64_t in_sync_since_ns;    /* since when all replicas count as in sync; 0: they do not */
-    uint32_t ambushed;            /* the host of the current ambush */
-    uint32_t replaced;            /* the host whose disk was replaced last; 0: none */
-    char rot_path[ROT_PATH_SIZE]; /* a file of the injured host with a flipped bit; "": none */
+    uint32_t injured;                 /* the host that lost its disk or a part of it; 0: none */
+    bool is_wiped;                    /* the injured host lost its whole disk */
+    bool replaces;                    /* an operator replaces one disk after the other */
+    bool trusts_readiness;            /* the operator waits for /readyz, not for replicas in sync */
+    uint64_t in_sync_since_ns;        /* since when all replicas count as in sync; 0: they do not */
+    uint32_t ambushed;                /* the host of the current ambush */
+    uint32_t replaced;                /* the host whose disk was replaced last; 0: none */
+    char rot_path[SEGMENT_PATH_SIZE]; /* a file of the injured host with a flipped bit; "": none */
     uint64_t rot_position;
     size_t rot_bytes;           /* size of that file: compaction may replace it */
     uint32_t rot_length;        /* length of the damaged part */
@@ -356,69 +351,15 @@ static void check_swapped(struct atlas *atlas)
 
 /* ---- Damaged bytes ---- */
 
-/* Collects the closed segments of partitions: all but the last one of each group. */
-struct closed_segments {
-    struct atlas *atlas;
-    char last[ROT_PATH_SIZE]; /* the previous file in order of names; closed if the next file
-                                 belongs to the same group */
-    char chosen[ROT_PATH_SIZE];
-    uint32_t seen;
-};
-
-static bool is_segment(const char *path)
-{
-    size_t length = strlen(path);
-    return strncmp(path, "data/groups/", 12) == 0 && strncmp(path, "data/groups/1/", 14) != 0 &&
-           strstr(path, "damaged") == NULL && length > 4 && length < ROT_PATH_SIZE &&
-           strcmp(path + length - 4, ".log") == 0;
-}
-
-static bool consider_segment(const char *path, uint64_t size_bytes, void *context)
-{
-    struct closed_segments *segments = context;
-    (void)size_bytes;
-    if (!is_segment(path)) {
-        return true;
-    }
-    size_t directory = (size_t)(strrchr(path, '/') - path) + 1;
-    if (strncmp(segments->last, path, directory) == 0 &&
-        draw(segments->atlas, ++segments->seen) == 0) {
-        memcpy(segments->chosen, segments->last, sizeof segments->chosen);
-    }
-    (void)snprintf(segments->last, sizeof segments->last, "%s", path);
-    return true;
-}
-
-/* Returns whether the segment lies below the checkpoint of its log.  Behind the checkpoint damage
- * may look like a write that a power cut tore (design/log.md).  A broker that is down may have
- * ended before it wrote the checkpoint. */
-static bool is_below_checkpoint(struct atlas *atlas, uint32_t number, const char *path)
-{
-    static const struct log_compaction_rules rules = {.max_lag_ms = INT64_MAX};
-    struct log_compaction_extent extent;
-    struct broker *broker = sim_host_broker(host_at(atlas, number));
-    uint64_t raft_group_id = strtoull(path + strlen(GROUPS_PREFIX), NULL, 10);
-    uint64_t base_offset = strtoull(strrchr(path, '/') + 1, NULL, 10);
-    struct replica_group *group = broker == NULL ? NULL : rest_find_group(broker, raft_group_id);
-    if (group == NULL) {
-        return false;
-    }
-    log_compaction_measure(replica_group_log(group), &rules, group->applied_index, 0, &extent);
-    return base_offset < extent.end_offset;
-}
-
 static void fault_rot(struct atlas *atlas)
 {
     uint32_t number = draw_host(atlas);
-    struct closed_segments segments = {.atlas = atlas};
-    if (!may_injure(atlas, number)) {
+    char path[SEGMENT_PATH_SIZE];
+    if (!may_injure(atlas, number) ||
+        !segment_draw_closed(host_at(atlas, number), &atlas->sim->prng, path)) {
         return;
     }
-    sim_disk_list(host_at(atlas, number), consider_segment, &segments);
-    if (segments.chosen[0] == 0 || !is_below_checkpoint(atlas, number, segments.chosen)) {
-        return;
-    }
-    struct buf *file = sim_disk_read(host_at(atlas, number), segments.chosen);
+    struct buf *file = sim_disk_read(host_at(atlas, number), path);
     if (file->length_bytes <= BATCH_OFFSET_BYTES) {
         buf_release(file); /* an installed snapshot may leave an empty segment for a while */
         return;
@@ -429,7 +370,7 @@ static void fault_rot(struct atlas *atlas)
     uint8_t byte = file->data[atlas->rot_position] ^ (uint8_t)(1u << draw(atlas, 8));
     atlas->rot_length = 1;
     atlas->rot_crc = crc32c(0, &byte, 1);
-    memcpy(atlas->rot_path, segments.chosen, sizeof atlas->rot_path);
+    memcpy(atlas->rot_path, path, sizeof atlas->rot_path);
     atlas->rot_bytes = file->length_bytes;
     buf_release(file);
     sim_disk_set_byte(host_at(atlas, number), atlas->rot_path, atlas->rot_position, byte);
@@ -470,15 +411,12 @@ static void damage(struct atlas *atlas, uint32_t number, const char *path, const
 static void lose_sector(struct atlas *atlas, bool is_stray)
 {
     uint32_t number = draw_host(atlas);
-    struct closed_segments segments = {.atlas = atlas};
-    if (!may_injure(atlas, number)) {
+    char path[SEGMENT_PATH_SIZE];
+    if (!may_injure(atlas, number) ||
+        !segment_draw_closed(host_at(atlas, number), &atlas->sim->prng, path)) {
         return;
     }
-    sim_disk_list(host_at(atlas, number), consider_segment, &segments);
-    if (segments.chosen[0] == 0 || !is_below_checkpoint(atlas, number, segments.chosen)) {
-        return;
-    }
-    struct buf *file = sim_disk_read(host_at(atlas, number), segments.chosen);
+    struct buf *file = sim_disk_read(host_at(atlas, number), path);
     uint32_t sectors = (uint32_t)(file->length_bytes / SECTOR_BYTES); /* without the rest */
     if (sectors >= 2) {
         uint8_t *image = memory_allocate(file->length_bytes);
@@ -490,7 +428,7 @@ static void lose_sector(struct atlas *atlas, bool is_stray)
             memcpy(image + there, file->data + meant, SECTOR_BYTES);
         }
         if (segment_damage_is_visible(file, image)) {
-            damage(atlas, number, segments.chosen, file, image,
+            damage(atlas, number, path, file, image,
                    is_stray ? "a write went astray" : "a write was lost");
         }
         memory_free(image);
@@ -521,11 +459,15 @@ static bool has_rot(const struct atlas *atlas)
     return is_there;
 }
 
+void atlas_fail_sync(struct atlas *atlas, uint32_t host, const char *part)
+{
+    excuse(atlas, host);
+    sim_disk_fault(host_at(atlas, host), SIM_DISK_SYNC_FAILS, part);
+}
+
 static void fault_sync_error(struct atlas *atlas)
 {
-    uint32_t host = draw_host(atlas);
-    excuse(atlas, host);
-    sim_disk_fault(host_at(atlas, host), SIM_DISK_SYNC_FAILS, "");
+    atlas_fail_sync(atlas, draw_host(atlas), "");
 }
 
 static void fault_wipe(struct atlas *atlas)
@@ -685,6 +627,22 @@ static void fault_old_copy(struct atlas *atlas)
     sim_world_trace(atlas->sim->world, "host %u: it has the copy of its disk", atlas->copied);
 }
 
+/* Returns whether the reason names the copy's true fault.  After an accident the broker may have
+ * registered with a new directory id, and the copy then counts as replaced. */
+static bool is_true_refusal(struct atlas *atlas, const char *reason)
+{
+    bool is_replaced = false;
+    for (uint32_t i = 1; i <= atlas->sim->swarm.brokers; i++) {
+        struct broker *judge = sim_host_broker(host_at(atlas, i));
+        is_replaced |= judge != NULL && cluster_directory_judge(
+                                            broker_shard_at(judge, 0)->metadata, atlas->copied,
+                                            &atlas->copied_directory) == CLUSTER_DIRECTORY_REPLACED;
+    }
+    return strstr(reason, "older copy") != NULL ||
+           (is_replaced &&
+            strstr(reason, cluster_directory_text(CLUSTER_DIRECTORY_REPLACED)) != NULL);
+}
+
 /* Waits until the broker refuses its old copy, then gives it an empty disk.  A broker without
  * replicas may run on once it knows all metadata. */
 static void watch_old_copy(struct atlas *atlas)
@@ -700,7 +658,7 @@ static void watch_old_copy(struct atlas *atlas)
     }
     if ((state == SIM_HOST_OFF || state == SIM_HOST_IDLE) &&
         sim_host_end(host) == SIM_END_ABANDONED &&
-        strstr(sim_host_end_reason(host), "older copy") != NULL) {
+        is_true_refusal(atlas, sim_host_end_reason(host))) {
         sim_host_wipe(host);
         atlas->is_old = false;
         atlas->is_wiped = true;
@@ -954,6 +912,11 @@ bool atlas_excuses(const struct atlas *atlas, uint32_t host)
 bool atlas_has_injured(const struct atlas *atlas)
 {
     return atlas->injured != 0;
+}
+
+bool atlas_awaits_refusal(const struct atlas *atlas)
+{
+    return atlas->is_old;
 }
 
 bool atlas_has_wiped(const struct atlas *atlas)

@@ -27,6 +27,8 @@ void atlas_begin(struct atlas *atlas);
 /* Aims a fault at a broker to which a client is sending a request now.  Faults at random times
  * rarely meet the few milliseconds between the steps of a transaction. */
 void atlas_ambush(struct atlas *atlas, uint32_t host);
+/* Lets the host's next sync of a path that contains part fail, and excuses the broker's end. */
+void atlas_fail_sync(struct atlas *atlas, uint32_t host, const char *part);
 /* Stops new faults and ends those that last: cuts, pauses, slow and full disks, network faults. */
 void atlas_calm(struct atlas *atlas);
 /* Corrects the faulty clock of a run with delay topics, and returns true, if it has moved by a
@@ -37,6 +39,9 @@ bool atlas_correct_clock(struct atlas *atlas);
 bool atlas_excuses(const struct atlas *atlas, uint32_t host);
 /* Returns whether some host still lacks durable state that a fault took. */
 bool atlas_has_injured(const struct atlas *atlas);
+/* Returns whether a broker has an old copy of its disk.  No new fault may begin meanwhile, because
+ * the other brokers could forget what the copy lacks. */
+bool atlas_awaits_refusal(const struct atlas *atlas);
 /* Returns whether the host lost its whole disk, with everything that it had acknowledged. */
 bool atlas_has_wiped(const struct atlas *atlas);
 /* Checks whether the injured host is whole again. */

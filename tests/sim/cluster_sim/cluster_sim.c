@@ -154,6 +154,9 @@ static void watch(struct cluster_sim *sim)
     if (sim->swarm.has[SWARM_OVERLOAD]) {
         overload_watch(&sim->overload, sim);
     }
+    if (sim->swarm.has[SWARM_CRASH_LOOP]) {
+        crash_loop_watch(&sim->crash_loop, sim);
+    }
     if (sim->registrar != NULL) {
         sim_registrar_watch(sim->registrar);
     }

@@ -24,6 +24,7 @@
 #include "cluster_sim/backup/clone.h"
 #include "cluster_sim/check.h"
 #include "cluster_sim/consumer.h"
+#include "cluster_sim/crash_loop.h"
 #include "cluster_sim/crew.h"
 #include "cluster_sim/crowd.h"
 #include "cluster_sim/curator.h"
@@ -81,6 +82,7 @@ struct cluster_sim {
 
     struct overload overload;
     struct expiry expiry;
+    struct crash_loop crash_loop;
 
     struct client *clients[CLUSTER_SIM_CLIENTS_MAX];
     uint32_t client_count;

@@ -11,7 +11,7 @@ broker_sim = executable('broker_sim',
   'pipeline/subscriber_classic.c', 'pipeline/subscriber_consumer.c',
   'pipeline/transactor.c', 'pipeline/transactor_calls.c',
   'pipeline/job_book.c', 'pipeline/queue_churn.c', 'pipeline/queue_clerk.c', 'pipeline/queue_worker.c',
-  'accident.c', 'hosts.c', 'segment_damage.c',
+  'accident.c', 'crash_loop.c', 'hosts.c', 'segment_damage.c',
   'pipeline/topic_calls.c', 'pipeline/validator.c',
   'crossing.c', 'delayer.c', 'mirrorer.c', 'registrar.c', 'tiering.c',
   'backup/backups.c', 'backup/check_progress.c', 'backup/check_records.c', 'backup/clone.c', 'backup/disasters.c',
@@ -33,6 +33,8 @@ test('broker_sim_transactions', broker_sim, args: ['--with', 'reuse,idexpiry,epo
 test('broker_sim_features', broker_sim, args: ['--seed', '100000000', '--seeds', '16'], suite: 'sim', timeout: 300,
   priority: 1)
 test('broker_sim_accidents', broker_sim, args: ['--with', 'accident', '--seed', '1000', '--seeds', '20'],
+  suite: 'sim', timeout: 300)
+test('broker_sim_crash_loops', broker_sim, args: ['--with', 'crashloop', '--seed', '60000000', '--seeds', '10'],
   suite: 'sim', timeout: 300)
 test('broker_sim_backups', broker_sim, args: ['--with', 'backup', '--seed', '100000000', '--seeds', '6'],
   suite: ['sim', 'many_seeds'], timeout: 300)

@@ -87,8 +87,9 @@
     X(SWARM_EXCHANGE, "exchange", 0)  /* backup: the brokers get another archive for a while */    \
     X(SWARM_ARCHIVE_LOSS, "archiveloss", 0) /* backup: the archive loses all objects */            \
     X(SWARM_RECYCLE, "recycle",                                                                    \
-      0)                       /* most writes count as large, and overwrite deleted segments */    \
-    X(SWARM_SWEEP, "sweep", 0) /* one broker, and a power cut at the seed's operation */
+      0) /* most writes count as large, and overwrite deleted segments */                          \
+    X(SWARM_CRASH_LOOP, "crashloop", 0) /* a broker ends again and again, then loses power */      \
+    X(SWARM_SWEEP, "sweep", 0)          /* one broker, and a power cut at the seed's operation */
 /* First of the kinds that were added later.  Half of all seeds have none of the first group, half
  * none of the second, and half none of the newest; those seeds keep their old worlds.  haste is
  * drawn apart: older seeds keep their world when they run with haste. */
