@@ -241,6 +241,41 @@ def test_a_snapshot_of_a_running_broker_is_refused(make_cluster):
     wait_until_whole(cluster)
 
 
+@pytest.mark.slow
+def test_a_broker_tells_its_generation_after_a_restart_without_a_controller(make_cluster):
+    cluster = make_cluster(size=4, **KEYS).start()
+    first, second, third, witness = cluster.brokers.values()
+    wait_for(lambda: stored_generation(witness) > 0, "a generation of the witness")
+    witness.kill()
+    older = cluster.directory / "older"
+    copy_while_running(first, older)
+    copied = stored_generation(first)
+    wait_for(lambda: stored_generation(first) > copied + 1, "two later generations")
+    for broker in (first, second, third):
+        broker.kill()
+    first.start()
+    witness.start()
+    wait_for(lambda: stored_generation(witness, of=first) > copied, "a later generation on the witness")
+    first.kill()
+    copy(older, first.directory)
+    first.start()
+    assert first.ended() == GAVE_UP
+    assert "the data directory is an older copy of itself" in first.log()
+
+
+@pytest.mark.slow
+def test_a_broker_with_a_full_disk_raises_its_generation(make_cluster):
+    cluster = make_cluster(**KEYS)
+    full = cluster.brokers[2]
+    full.extra["disk_reserve_bytes"] = 1 << 48
+    for broker in cluster.brokers.values():
+        broker.start()
+    cluster.brokers[3].wait_for_log("metadata is loaded")
+    full.wait_for_log("is nearly full")
+    before = stored_generation(full)
+    wait_for(lambda: stored_generation(cluster.brokers[3], of=full) > before, "a later generation on broker 3")
+
+
 def test_a_broker_says_that_it_cannot_store_its_generation(make_cluster):
     broker = make_cluster(**KEYS).start().brokers[2]
     remove(broker.directory / "commit-checkpoint")

@@ -106,7 +106,7 @@ uint64_t generation_to_announce(const struct broker *broker)
     return generation > 0 ? generation - 1 : 0;
 }
 
-/* ---- Raising ---- */
+/* ---- Storing ---- */
 
 static void write_record(struct io_work *work)
 {
@@ -165,17 +165,26 @@ static void forget_departed(struct broker_shard *shard)
     }
 }
 
-static void raise_due(struct broker_shard *shard)
+/* A keeper that may not raise the generation stores the same one again.  The broker can then
+ * announce it, and remembers those of the others. */
+static void store_due(struct broker_shard *shard)
 {
     struct generation_keeper *keeper = shard->generation_keeper;
-    if (keeper->record == NULL && shard->broker->has_joined && !shard->is_short_of_space &&
-        has_company(shard)) {
-        forget_departed(shard);
-        keeper->begin_ns = io_now_ns(shard->loop);
-        keeper->generation = atomic_load(&shard->broker->generation) + 1;
-        keeper->record = encode(keeper->generation, &shard->generations);
-        io_sync_work_submit(shard->loop, &keeper->work);
+    struct broker *broker = shard->broker;
+    uint64_t generation = atomic_load(&broker->generation);
+    bool raises = broker->has_joined && has_company(shard);
+    bool repeats = generation > 0 &&
+                   (!broker->has_joined || generation != atomic_load(&broker->synced_generation));
+    if (keeper->record != NULL || !(raises || repeats)) {
+        return;
     }
+    if (raises) {
+        forget_departed(shard);
+    }
+    keeper->begin_ns = io_now_ns(shard->loop);
+    keeper->generation = raises ? generation + 1 : generation;
+    keeper->record = encode(keeper->generation, &shard->generations);
+    io_sync_work_submit(shard->loop, &keeper->work);
 }
 
 /* ---- Start and stop ---- */
@@ -205,7 +214,7 @@ const struct shard_service generation_keeper_service = {
     .name = "generation_keeper",
     .is_for_shard_0 = true,
     .make = generation_keeper_new,
-    .tick = raise_due,
+    .tick = store_due,
     .tick_ns = GENERATION_NS,
     .is_idle = generation_keeper_is_idle,
     .free = generation_keeper_free,
