@@ -1,10 +1,13 @@
 """Founds clusters at chosen levels of transaction.version and group.version, and raises them."""
+import pytest
+
 from cluster import wait_for
 from levels import NEWEST
 from messages import Client
 
 FORMATS, GROUPS, TRANSACTIONS = "flotilla.version", "group.version", "transaction.version"
 SHARE, STREAMS = "share.version", "streams.version"
+NOT_COORDINATOR, UNSUPPORTED_VERSION = 16, 35
 
 
 def wait_for_levels(cluster, wanted):
@@ -38,3 +41,12 @@ def test_features_rise_one_by_one_after_the_formats(make_cluster):
     assert f"{SHARE} needs {FORMATS} 4" in upgrade("--feature", SHARE)
     assert upgrade("--feature", TRANSACTIONS, "--level", 1) == f"{TRANSACTIONS} was raised from level 0 to 1\n"
     wait_for_levels(cluster.kill_and_restart(), {FORMATS: 2, TRANSACTIONS: 1})
+
+
+@pytest.mark.parametrize(("api", "version"), [("consumer_group_heartbeat", 1), ("share_group_heartbeat", 1),
+                                              ("streams_group_heartbeat", 0)])
+def test_a_broker_that_has_missed_the_upgrade_refuses_only_a_new_member_for_good(make_cluster, api, version):
+    broker = make_cluster(size=1, tls=False, founding_level=1).start().brokers[1]
+    with Client(broker.kafka_port) as client:
+        errors = [client.ask(api, version, group_id="g", member_id="m", member_epoch=epoch)["error_code"] for epoch in (0, 7)]
+    assert errors == [UNSUPPORTED_VERSION, NOT_COORDINATOR]

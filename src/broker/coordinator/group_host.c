@@ -40,6 +40,13 @@ enum wire_error group_host_check_streams(const struct broker_shard *shard)
     return check_level(shard, CLUSTER_FEATURE_STREAMS, CLUSTER_STREAMS_GROUPS);
 }
 
+enum wire_error group_host_heartbeat_error(enum wire_error feature_error, int32_t member_epoch)
+{
+    return feature_error == WIRE_ERROR_UNSUPPORTED_VERSION && member_epoch > 0
+               ? WIRE_ERROR_NOT_COORDINATOR
+               : feature_error;
+}
+
 /* ---- Configs ---- */
 
 static struct modern_settings streams_settings(const struct broker_config *config,

@@ -27,6 +27,10 @@ enum wire_error group_host_check_feature(const struct broker_shard *shard);
     "group.protocol=classic."
 /* Does the same for streams groups. */
 enum wire_error group_host_check_streams(const struct broker_shard *shard);
+/* Returns the error for a heartbeat, from the result of its feature's check.  A member with an
+ * epoch has joined while the feature was on, so this broker's metadata lags.  The member then gets
+ * NOT_COORDINATOR, because UNSUPPORTED_VERSION would end it. */
+enum wire_error group_host_heartbeat_error(enum wire_error feature_error, int32_t member_epoch);
 
 /* Keeps a closing shard until its assignors have returned. */
 extern const struct shard_service assignor_service;

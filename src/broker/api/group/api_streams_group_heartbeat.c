@@ -173,7 +173,8 @@ static void check_topics(const struct request *request,
 static void check(const struct request *request, const struct streams_group_heartbeat_request *body,
                   struct modern_heartbeat *beat)
 {
-    beat->error = group_host_check_streams(request->shard);
+    beat->error =
+        group_host_heartbeat_error(group_host_check_streams(request->shard), body->member_epoch);
     if (beat->error == WIRE_ERROR_UNSUPPORTED_VERSION) {
         beat->error_message = GROUP_HOST_STREAMS_ARE_OFF;
     } else if (beat->error == WIRE_ERROR_NONE) {

@@ -8,6 +8,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/group/group_request.h"
+#include "broker/coordinator/group_host.h"
 #include "broker/coordinator/share_host.h"
 #include "consumer/share/share.h"
 #include "wire/share_group_heartbeat.h"
@@ -68,7 +69,8 @@ static void perform(struct coordinator_item *item, void *table)
 
 static enum wire_error beat_check(const struct request *request, struct modern_heartbeat *beat)
 {
-    enum wire_error error = share_host_check_feature(request->shard);
+    enum wire_error error =
+        group_host_heartbeat_error(share_host_check_feature(request->shard), beat->member_epoch);
     beat->error_message = share_host_explain(error);
     if (error == WIRE_ERROR_NONE) {
         error = access_check(request, ACCESS_GROUP, beat->group_id);
