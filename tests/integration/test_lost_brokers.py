@@ -360,3 +360,18 @@ def test_brokers_without_votes_go_on_from_the_newest_copy(make_cluster, missing,
     cluster.wait_until_ready()
     wait_for(lambda: all_vote(cluster), "all replicas vote again")
     assert sorted(consume(cluster)) == sorted(MESSAGES + later)
+
+
+def test_a_topic_with_two_replicas_is_whole_after_a_lost_disk_and_the_advice_of_health(make_cluster):
+    cluster = make_cluster(size=3, tls=False, election_ms=300, heartbeat_ms=50).start()
+    cluster.create_topic(TOPIC, 6, 2)
+    produce(cluster, MESSAGES)
+    cluster.brokers[3].replace_disk()
+    wait_for(lambda: "--newest-copy" in cluster.tool("cluster", "health", "--admin", cluster.brokers[1].admin, check=False).stdout,
+             "the advice")
+    wait_for(lambda: len(cluster.groups(TOPIC)) == 6 and {len(reports) for reports in cluster.groups(TOPIC).values()} == {2},
+             "the empty replicas")
+
+    recover(cluster, 1, None, "--newest-copy", "--yes")
+    cluster.wait_until_ready()
+    assert sorted(consume(cluster)) == sorted(MESSAGES)

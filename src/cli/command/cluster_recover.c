@@ -325,7 +325,8 @@ const struct tool_command command_cluster_recover = {
     .text = "Continues with the remaining copies when most are lost for good.",
     .details = "The last resort.  Shows the cost and asks before it changes anything.  Run the\n"
                "command on the machine of a broker that still has its data.  Use --newest-copy\n"
-               "when most brokers run with data but have lost their votes, as after a restore.",
+               "when most brokers run with data but have lost their votes, as after a restore,\n"
+               "or when one of a partition's two replicas has lost its data.",
     .options = TOOL_OPTIONS(
         {"--lost", 0, "LIST", "the brokers whose data is lost"},
         {"--newest-copy", 0, NULL, "go on from the newest copy, even if it has no vote"},
