@@ -3,8 +3,8 @@
  * crash_loop.h -- ends one broker several times in a row, and then cuts its power.
  *
  * Each process ends at a failed sync or is killed in a file operation, and the next one starts at
- * once.  That process reads bytes that are only in the page cache.  The power cut reveals whether
- * it has taken them for durable.
+ * once.  The new process reads bytes that are only in the page cache.  The power cut reveals
+ * whether it has taken them for durable.
  */
 #ifndef TESTS_SIM_CLUSTER_SIM_CRASH_LOOP_H
 #define TESTS_SIM_CLUSTER_SIM_CRASH_LOOP_H
