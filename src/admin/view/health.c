@@ -93,11 +93,11 @@ static const struct problem_row {
     [UNDER_REPLICATED] = {"under_replicated_partitions", false,
                           "Start the brokers that are down, and stop no other one until the "
                           "replicas have caught up."},
-    [WITHOUT_VOTE] =
-        {"replicas_without_vote", false,
-         "Wait until they are filled, and stop no other broker. A higher "
-         "catch_up_bytes_per_second shortens the wait. A partition that stays without "
-         "a leader while all its brokers run needs `flotilla cluster recover --newest-copy`."},
+    [WITHOUT_VOTE] = {"replicas_without_vote", false,
+                      "Wait until they are filled, and stop no other broker. A higher "
+                      "catch_up_bytes_per_second shortens the wait. If a partition has only two "
+                      "replicas, and the data of one is lost for good, run `flotilla cluster "
+                      "recover --newest-copy` at the other one's broker."},
     [REPLICAS_FAILED] = {"replicas_failed", false,
                          "The broker's log names the Raft group and the cause."},
     [BACKUP_FAILED] = {"backup_failed", false,

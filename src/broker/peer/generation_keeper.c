@@ -214,6 +214,7 @@ const struct shard_service generation_keeper_service = {
     .name = "generation_keeper",
     .is_for_shard_0 = true,
     .make = generation_keeper_new,
+    .start = store_due,
     .tick = store_due,
     .tick_ns = GENERATION_NS,
     .is_idle = generation_keeper_is_idle,

@@ -191,9 +191,9 @@ static void log_feature_is_off(struct broker_shard *shard)
 
 static enum wire_error beat_check(const struct request *request, struct modern_heartbeat *beat)
 {
-    enum wire_error error =
-        group_host_heartbeat_error(group_host_check_feature(request->shard), beat->member_epoch);
-    if (error == WIRE_ERROR_UNSUPPORTED_VERSION) {
+    enum wire_error feature_error = group_host_check_feature(request->shard);
+    enum wire_error error = group_host_heartbeat_error(feature_error, beat->member_epoch);
+    if (feature_error == WIRE_ERROR_UNSUPPORTED_VERSION) {
         beat->error_message = GROUP_HOST_FEATURE_IS_OFF;
         log_feature_is_off(request->shard);
     } else if (error == WIRE_ERROR_NONE) {
