@@ -41,6 +41,15 @@ void sim_disk_drop_faults(struct sim_host *host)
 
 void sim_disk_set_options(struct sim_host *host, const struct sim_disk_options *options)
 {
+    /* A turn is charged for all its blocking calls at once, but only one of them is under way. */
+    const struct sim_disk_options *before = &host->disk_options;
+    if (host->process != NULL && options->sync_max_ns < before->sync_min_ns) {
+        list_for_each(&host->process->loops, node)
+        {
+            loop_unblock_by(loop_of_process_node(node), host->world->now_ns + before->sync_max_ns +
+                                                            before->slow_max_ns + host->slow_ns);
+        }
+    }
     host->disk_options = *options;
     disk_set_capacity(host->disk, options->capacity_bytes);
 }

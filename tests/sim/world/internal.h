@@ -216,6 +216,8 @@ void loop_block(struct io_loop *loop, uint64_t duration_ns, uint64_t slow_ns);
 /* Shortens the turn in which the loop is busy, because its disk is no longer slow.  The turn's
  * calls are spread evenly over its time; those still to come take their usual time. */
 void loop_end_slowness(struct io_loop *loop);
+/* Ends the turn in which the loop is busy at this true time, unless it ends earlier. */
+void loop_unblock_by(struct io_loop *loop, uint64_t by_ns);
 struct io_loop *loop_new_for_client(struct sim_host *host, uint64_t seed);
 void loop_free_client(struct io_loop *loop);
 /* Cancels the events of a loop whose process has ended; its memory is freed later. */

@@ -55,6 +55,15 @@ void loop_block(struct io_loop *loop, uint64_t duration_ns, uint64_t slow_ns)
     loop->slow_ns += slow_ns;
 }
 
+void loop_unblock_by(struct io_loop *loop, uint64_t by_ns)
+{
+    uint64_t end_ns = loop->busy_until_ns;
+    loop->busy_until_ns = by_ns < end_ns ? by_ns : end_ns;
+    if (by_ns < end_ns && sim_event_is_scheduled(&loop->turn) && loop->turn.at_ns == end_ns) {
+        sim_event_schedule(&the_world->events, &loop->turn, by_ns);
+    }
+}
+
 void loop_end_slowness(struct io_loop *loop)
 {
     uint64_t now_ns = the_world->now_ns;
@@ -62,11 +71,8 @@ void loop_end_slowness(struct io_loop *loop)
     if (end_ns <= now_ns || loop->slow_ppm == 0) {
         return;
     }
-    loop->busy_until_ns = end_ns - (end_ns - now_ns) / PPM * loop->slow_ppm;
+    loop_unblock_by(loop, end_ns - (end_ns - now_ns) / PPM * loop->slow_ppm);
     loop->slow_ppm = 0;
-    if (sim_event_is_scheduled(&loop->turn) && loop->turn.at_ns == end_ns) {
-        sim_event_schedule(&the_world->events, &loop->turn, loop->busy_until_ns);
-    }
 }
 
 /* Schedules the next turn: at once, with the next timer, or when another call wakes the loop. */
