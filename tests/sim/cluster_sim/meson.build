@@ -16,7 +16,7 @@ broker_sim = executable('broker_sim',
   'crossing.c', 'delayer.c', 'mirrorer.c', 'registrar.c', 'tiering.c',
   'backup/backups.c', 'backup/check_progress.c', 'backup/check_records.c', 'backup/clone.c', 'backup/disasters.c',
   'backup/image.c', 'backup/operator.c',
-  'lasting/check_rest.c', 'lasting/faults.c', 'lasting/fleet.c', 'lasting/inspection.c',
+  'lasting/faults.c', 'lasting/fleet.c', 'lasting/inspection.c',
   sim_last_words,
   include_directories: cluster_sim_include,
   dependencies: [sim_world_dependency, admin_dependency])

@@ -10,7 +10,6 @@
 #include "broker/config/memory_budget.h"
 #include "cluster_sim/check.h"
 #include "cluster_sim/consumer.h"
-#include "cluster_sim/lasting/check_rest.h"
 #include "cluster_sim/lasting/inspection.h"
 #include "cluster_sim/producer.h"
 #include "wire/create_topics.h"
@@ -24,6 +23,8 @@
 #define ONE_APPEND_BYTES (4 << 20)
 #define SEEDS_A_FAULT 1000000
 #define FAULTS_IN_TURN 12
+#define REST_SECONDS 10
+#define QUIET_BYTES_A_BROKER_SECOND 40000ULL
 
 enum { PROBE_CLIENT, BULK_CLIENT, LAST_CLIENT, CLIENTS };
 
@@ -271,6 +272,27 @@ static void check_liveness(struct fleet *fleet, uint64_t struck_ns)
     }
 }
 
+static void check_rest(struct fleet *fleet)
+{
+    struct sim_host *witness = sim_host_at(fleet->world, fleet->witness);
+    struct sim_network_stats before;
+    struct sim_network_stats after;
+    uint64_t changes = inspect_metadata(witness, 0).changes;
+    sim_network_stats(fleet->world, &before);
+    if (!fleet_pass(fleet, REST_SECONDS * FLEET_SECOND)) {
+        return;
+    }
+    sim_network_stats(fleet->world, &after);
+    if (inspect_metadata(witness, 0).changes != changes ||
+        inspect_metadata(witness, 0).moving > 0) {
+        sim_world_fail(fleet->world, "rest: leaders or replicas still move");
+    }
+    if (after.bytes - before.bytes > QUIET_BYTES_A_BROKER_SECOND * REST_SECONDS * fleet->size) {
+        sim_world_fail(fleet->world, "rest: the network has carried %" PRIu64 " bytes",
+                       after.bytes - before.bytes);
+    }
+}
+
 static bool has_read_all(struct fleet *fleet)
 {
     for (uint32_t i = 0; i < fleet->history.topic_count * PARTITIONS; i++) {
@@ -303,12 +325,12 @@ static void endure(struct fleet *fleet)
     if (fleet->bulk != NULL) {
         sim_producer_quiet(fleet->bulk);
     }
-    bool was_idle = fleet_pass(fleet, (30 - REST_SECONDS) * FLEET_SECOND) && fleet_is_idle(fleet);
-    if (sim_world_failure(fleet->world) == NULL) {
+    if (fleet_pass(fleet, 30 * FLEET_SECOND)) {
         fleet_check_health(fleet, fleet->fault->problem);
     }
-    if (fleet_check_rest(fleet, was_idle)) {
+    if (fleet_pass(fleet, 15 * FLEET_SECOND)) {
         check_liveness(fleet, struck_ns);
+        check_rest(fleet);
         check_safety(fleet);
     }
 }

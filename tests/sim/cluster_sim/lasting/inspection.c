@@ -129,30 +129,6 @@ struct inspected_metadata inspect_metadata(struct sim_host *host, uint32_t subje
     return found;
 }
 
-static struct replica_group *find_group(struct broker *broker, uint64_t id)
-{
-    return replica_group_find(
-        broker_shard_at(broker, replica_shard_of_group(id, broker->shard_count))->replicas, id);
-}
-
-struct inspected_partition inspect_partition(struct sim_world *world, uint32_t host,
-                                             const char *topic_name, uint32_t partition)
-{
-    const struct cluster_metadata *metadata = first_shard(sim_host_at(world, host))->metadata;
-    const struct cluster_partition *assigned =
-        &cluster_topic_find(metadata, topic_name, strlen(topic_name))->partitions[partition];
-    struct inspected_partition found = {0};
-    for (uint32_t i = 0; i < assigned->replica_count && cluster_partition_wants(assigned, i); i++) {
-        struct broker *broker = sim_host_broker(sim_host_at(world, assigned->replicas[i]));
-        struct replica_group *group =
-            broker != NULL ? find_group(broker, assigned->raft_group_id) : NULL;
-        int64_t bytes = group != NULL ? (int64_t)log_size_bytes(replica_group_log(group)) : 0;
-        found.brokers |= 1ULL << assigned->replicas[i];
-        found.bytes = bytes > found.bytes ? bytes : found.bytes;
-    }
-    return found;
-}
-
 enum fitness inspect_fitness(struct sim_host *host)
 {
     return sim_host_broker(host)->fitness;
@@ -174,7 +150,8 @@ int64_t inspect_end_offset(struct sim_host *host, const char *topic_name, uint32
                                         &(uint32_t){0})) {
         return INT64_MAX;
     }
-    struct replica_group *group = find_group(broker, id);
+    struct replica_group *group = replica_group_find(
+        broker_shard_at(broker, replica_shard_of_group(id, broker->shard_count))->replicas, id);
     return group != NULL ? (int64_t)log_next_offset(replica_group_log(group)) : 0;
 }
 

@@ -22,14 +22,6 @@ struct inspected_metadata {
 };
 
 struct inspected_metadata inspect_metadata(struct sim_host *host, uint32_t subject);
-
-struct inspected_partition {
-    uint64_t brokers; /* a bit for each id; of the target while the partition moves */
-    int64_t bytes;    /* of the largest replica */
-};
-
-struct inspected_partition inspect_partition(struct sim_world *world, uint32_t host,
-                                             const char *topic_name, uint32_t partition);
 enum fitness inspect_fitness(struct sim_host *host);
 /* Returns true when the broker runs and says that it has caught up. */
 bool inspect_is_ready(struct sim_host *host);
