@@ -1,12 +1,13 @@
 """tools/run_soak goes on behind whatever ends a harness, loses nothing of what came before, and keeps its books.
 
-The harness is made up: each of its seeds is ten simulated seconds, and some end badly.  Runs by itself:
+The harness is made up: each of its seeds is ten simulated seconds, and some end badly.  The tool reads a simulated
+clock, so the seeds that it reaches do not depend on the machine's load.  Runs by itself:
 pytest tests/sim/test_run_soak.py
 """
-import os
 import pathlib
-import subprocess
 import sys
+import threading
+import types
 
 import pytest
 
@@ -25,19 +26,43 @@ def tell(*_):
     os.kill(os.getpid(), signal.SIGABRT)
 
 first = seed = int(sys.argv[2])
-end = time.monotonic() + (float(sys.argv[4]) if len(sys.argv) > 4 else 0)
-while seed == first or time.monotonic() < end:
+end = first + (5 * int(sys.argv[4]) if len(sys.argv) > 4 else 1)
+while seed < end:
     signal.signal(signal.SIGABRT, signal.SIG_IGN if str(seed) in ways("DEAF") else tell)
     if str(seed) in ways("ABORTS"):
         tell()
-    time.sleep(1000 if str(seed) in ways("HANGS") + ways("DEAF") else 0.2)
+    if str(seed) in ways("HANGS") + ways("DEAF"):
+        time.sleep(1000)
     seed += 1
 print(f"seeds {{first}} to {{seed - 1}}, {{(seed - first) * 100}} steps, {{(seed - first) * 10}} simulated seconds")
 """
 
 
+class Clock(threading.local):
+    """The time of one harness.  A process that passes runs five seeds a second, and one that fails takes a second."""
+    now = 0
+
+    def monotonic(self):
+        return self.now
+
+
+def load_tool():
+    tool = types.ModuleType("run_soak")
+    tool.__file__ = str(RUN_SOAK)
+    exec(compile(RUN_SOAK.read_text(), RUN_SOAK, "exec"), vars(tool))
+    tool.time = Clock()
+    run_harness = tool.run_harness
+
+    def run_and_advance(command, seconds, grace_seconds):
+        output, status = run_harness(command, seconds, grace_seconds)
+        tool.time.now += seconds if status == 0 else 1
+        return output, status
+    tool.run_harness = run_and_advance
+    return tool
+
+
 @pytest.fixture(name="soak")
-def make_soak(tmp_path):
+def make_soak(tmp_path, monkeypatch, capsys):
     for program in ("raft/raft_sim", "cluster_sim/broker_sim"):
         fake = tmp_path / "tests/sim" / program
         fake.parent.mkdir(parents=True)
@@ -45,10 +70,18 @@ def make_soak(tmp_path):
         fake.chmod(0o755)
 
     def soak(*arguments, **ends):
-        return subprocess.run([sys.executable, RUN_SOAK, "--build", tmp_path, "--harness", "raft_sim",
-                               "--grace-seconds", "1", "--ledger", tmp_path / "ledger.md", *arguments],
-                              stdout=subprocess.PIPE, text=True, timeout=60, check=False,
-                              env=os.environ | {name: " ".join(map(str, seeds)) for name, seeds in ends.items()})
+        for name in ("ABORTS", "HANGS", "DEAF"):
+            monkeypatch.setenv(name, " ".join(map(str, ends.get(name, []))))
+        # The tool waits out the grace in real time when a seed hangs.
+        grace = ["--grace-seconds", "5"] if ends.keys() & {"HANGS", "DEAF"} else []
+        words = [RUN_SOAK, "--build", tmp_path, "--harness", "raft_sim", "--ledger", tmp_path / "ledger.md", *grace, *arguments]
+        monkeypatch.setattr(sys, "argv", list(map(str, words)))
+        status = 0
+        try:
+            load_tool().main()
+        except SystemExit as end:
+            status = end.code
+        return types.SimpleNamespace(returncode=status, stdout=capsys.readouterr().out)
     soak.ledger = tmp_path / "ledger.md"
     return soak
 
@@ -69,13 +102,12 @@ def test_a_soak_goes_on_behind_a_signal_and_what_does_not_end(soak):
     assert done.returncode == 1
     assert "raft_sim: seed 7 FAILED" in done.stdout
     assert "raft_sim: seed 9 FAILED" in done.stdout and "does not end" in done.stdout
-    good = int(row_of(soak.ledger)["distinct seeds"]) - 2
-    assert cells_of(soak.ledger, "ranges", "steps", "simulated s", "have failed", "open") == (
-        f"5-{good + 6}", str(good * 100), str(good * 10), "7 9", "7 9")
+    assert cells_of(soak.ledger, "distinct seeds", "ranges", "steps", "simulated s", "have failed", "open") == (
+        "15", "5-19", "1300", "130", "7 9", "7 9")
 
 
 def test_what_is_mended_is_open_no_more(soak):
-    soak("--seconds", "1", "--seed", "5", ABORTS=[5, 6, 7])
+    soak("--seconds", "3", "--seed", "5", ABORTS=[5, 6, 7])
     done = soak("--retry", ABORTS=[6])
     assert done.returncode == 1 and "1 failed" in done.stdout
     assert cells_of(soak.ledger, "have failed", "open") == ("5 6 7", "6")
@@ -93,18 +125,16 @@ def test_a_harness_that_says_nothing_ends_the_soak_and_what_came_before_stands(s
 
 def test_a_soak_begins_behind_the_last_seed_and_where_worlds_have_every_feature(soak):
     soak("--seconds", "1", "--seed", "5", "--harness", "broker_sim")
-    behind = 5 + int(row_of(soak.ledger)["distinct seeds"])
     done = soak("--seconds", "1", "--harness", "broker_sim")
-    assert f"raft_sim: seeds {behind} to" in done.stdout
-    assert " " not in row_of(soak.ledger)["ranges"]
-    assert " 100000000-" in row_of(soak.ledger, "broker_sim")["ranges"]
+    assert "raft_sim: seeds 10 to 14," in done.stdout
+    assert row_of(soak.ledger)["ranges"] == "5-14"
+    assert row_of(soak.ledger, "broker_sim")["ranges"] == "5-9 100000000-100000004"
 
 
 def test_a_seed_counts_once(soak):
     soak("--seconds", "1", "--seed", "6")
     soak("--seconds", "1", "--seed", "5")
-    count = int(row_of(soak.ledger)["distinct seeds"])
-    assert cells_of(soak.ledger, "ranges", "steps") == (f"5-{count + 4}", str(count * 100))
+    assert cells_of(soak.ledger, "distinct seeds", "ranges", "steps") == ("6", "5-10", "600")
 
 
 def test_runs_of_another_ledger_are_taken_once(soak, tmp_path):
