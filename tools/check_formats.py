@@ -40,7 +40,7 @@ CODECS = (
     Codec("given-up", "FORMAT", "broker/peer/given_up_directories.c"),
     Codec("commit-checkpoint", "CHECKPOINT_VERSION", "replica/commit_checkpoint_file.c",
           "commit_checkpoint_page_position"),
-    Codec("generations", LEVEL, "broker/peer/generation_keeper.c", "position_of"),
+    Codec("generations", LEVEL, "broker/peer/generation_store.c", r"\w+_position"),
     Codec("tombstones", "TOMBSTONE_MAGIC", "replica/tombstones.c", "put_big_endian"),
     Codec("group", "RECORD_FORMAT", "replica/group_directory.c"),
     Codec("partition-spec", "SPEC_VERSION", "broker/partition/partition_spec.c"),

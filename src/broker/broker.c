@@ -26,7 +26,7 @@
 #include "broker/coordinator/txn_message.h"
 #include "broker/fault/fault_rule.h"
 #include "broker/peer/certificate_watch.h"
-#include "broker/peer/generation_keeper.h"
+#include "broker/peer/generation_store.h"
 #include "broker/peer/given_up_directories.h"
 #include "broker/peer/peer_guard.h"
 #include "broker/quota/quota_ledger.h"
@@ -103,13 +103,13 @@ static struct uuid random_uuid(struct io_loop *loop)
 static bool prepare_shards(struct broker *broker, char *error, size_t error_size)
 {
     struct generations generations = {0};
-    int result = generations_load(broker, &generations);
+    int result = generation_store_read(broker->config->data_directory, &broker->own_generations,
+                                       &generations);
     if (result != 0) {
         snprintf(error, error_size, "cannot read the generations of data directory %s: %s",
                  broker->config->data_directory, strerror(-result));
         return false;
     }
-    generations.own_id = broker->config->broker_id;
     broker->shard_states =
         memory_allocate_zeroed(broker->shard_count * sizeof broker->shard_states[0]);
     for (uint32_t i = 0; i < broker->shard_count; i++) {

@@ -38,7 +38,8 @@ enum cluster_feature {
 #define CLUSTER_LEVEL_SHARE_LOCKS 12     /* stored locks and outcomes of queues, share.ordering */
 #define CLUSTER_LEVEL_RECYCLING 13       /* recycled segments */
 #define CLUSTER_LEVEL_FOUNDING_ID 14     /* a random id beside a chosen cluster id */
-#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_FOUNDING_ID
+#define CLUSTER_LEVEL_GENERATIONS 15     /* of a data directory, one for each other broker */
+#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_GENERATIONS
 
 /* The levels of the other features mean what they mean in Kafka. */
 #define CLUSTER_GROUP_CONSUMER_PROTOCOL 1      /* KIP-848 */

@@ -216,51 +216,108 @@ def test_no_accident_to_the_checkpoint_hides_a_missing_replica(make_cluster, acc
     wait_until_whole(cluster)
 
 
-def stored_generation(broker, of=None):
-    """Returns the broker's own stored generation, or the one that it has stored of another broker."""
-    content = (broker.directory / "commit-checkpoint").read_bytes()
-    record = max(content[512:1024], content[1024:1536])
-    own, count = struct.unpack_from(">QI", record)
-    others = {number: generation for number, _, generation in struct.iter_unpack(">I16sQ", record[12:12 + 28 * count])}
-    return own if of is None else others.get(of.number, 0)
+def newer_record(broker, position, size):
+    content = (broker.directory / "commit-checkpoint").read_bytes()[position:]
+    return max(content[:size], content[size:2 * size])
+
+
+def own_generation(broker, witness):
+    """Returns the generation that the broker has stored for the witness."""
+    record = newer_record(broker, 1536, 1280)
+    highest, unlisted, count = struct.unpack_from(">QQI", record)
+    if highest == 0:
+        return struct.unpack_from(">Q", newer_record(broker, 512, 512))[0]
+    return dict(struct.iter_unpack(">II", record[20:20 + 8 * count])).get(witness.number, unlisted)
+
+
+def heard_generation(witness, broker):
+    """Returns the generation that the witness has stored of the broker."""
+    record = newer_record(witness, 512, 512)
+    (count,) = struct.unpack_from(">I", record, 8)
+    return {number: generation for number, _, generation in struct.iter_unpack(">I16sQ", record[12:12 + 28 * count])}.get(broker.number, 0)
+
+
+def copy_before_witness(broker, witness):
+    """Returns a copy of the running broker's directory, once the witness has stored a later generation."""
+    older = broker.cluster.directory / "older"
+    copy_while_running(broker, older)
+    copied = own_generation(broker, witness)
+    wait_for(lambda: heard_generation(witness, broker) > copied, "a later generation on the witness")
+    return older
+
+
+def assert_refused(broker):
+    assert broker.ended() == GAVE_UP
+    assert "the data directory is an older copy of itself" in broker.log()
 
 
 @pytest.mark.slow
 def test_a_snapshot_of_a_running_broker_is_refused(make_cluster):
     cluster = make_cluster(**KEYS)
-    second, third, older = cluster.brokers[2], cluster.brokers[3], cluster.directory / "older"
+    second = cluster.brokers[2]
     write_early(cluster)
-    copy_while_running(second, older)
-    copied = stored_generation(second)
-    wait_for(lambda: stored_generation(third, of=second) > copied, "a later generation on broker 3")
+    older = copy_before_witness(second, cluster.brokers[3])
     write_late(cluster)
     copy(older, second.directory)
     start_late(cluster)
-    assert second.ended() == GAVE_UP
-    assert "the data directory is an older copy of itself" in second.log()
+    assert_refused(second)
     wait_until_whole(cluster)
 
 
 @pytest.mark.slow
-def test_a_broker_tells_its_generation_after_a_restart_without_a_controller(make_cluster):
-    cluster = make_cluster(size=4, **KEYS).start()
+def test_a_copy_that_lacks_only_a_time_without_a_controller_is_refused(make_cluster):
+    cluster = make_cluster(size=4, **KEYS)
+    wait_for_level(cluster.start(), NEWEST)
+    first, _, _, witness = cluster.brokers.values()
+    for broker in cluster.brokers.values():
+        broker.kill()
+    before = own_generation(first, witness)
+    first.start()
+    witness.start()
+    wait_for(lambda: own_generation(first, witness) > before, "the two brokers to meet")
+    older = copy_before_witness(first, witness)
+    first.kill()
+    copy(older, first.directory)
+    first.start()
+    assert_refused(first)
+
+
+@pytest.mark.slow
+def test_a_copy_that_has_run_beside_another_broker_for_longer_is_refused(make_cluster):
+    cluster = make_cluster(**KEYS)
+    wait_for_level(cluster.start(), NEWEST)
+    witness, second, third = cluster.brokers.values()
+    third.kill()
+    older = copy_before_witness(second, witness)
+    witness.kill()
+    second.kill()
+    copy(older, second.directory)
+    second.start()
+    third.start()
+    wait_for(lambda: own_generation(second, third) > heard_generation(witness, second), "more generations than the original had")
+    witness.start()
+    assert_refused(second)
+
+
+@pytest.mark.slow
+def test_a_broker_below_level_15_tells_its_generation_after_a_restart_without_a_controller(make_cluster):
+    cluster = make_cluster(size=4, founding_level=14, **KEYS).start()
     first, second, third, witness = cluster.brokers.values()
-    wait_for(lambda: stored_generation(witness) > 0, "a generation of the witness")
+    wait_for(lambda: own_generation(witness, first) > 0, "a generation of the witness")
     witness.kill()
     older = cluster.directory / "older"
     copy_while_running(first, older)
-    copied = stored_generation(first)
-    wait_for(lambda: stored_generation(first) > copied + 1, "two later generations")
+    copied = own_generation(first, witness)
+    wait_for(lambda: own_generation(first, witness) > copied + 1, "two later generations")
     for broker in (first, second, third):
         broker.kill()
     first.start()
     witness.start()
-    wait_for(lambda: stored_generation(witness, of=first) > copied, "a later generation on the witness")
+    wait_for(lambda: heard_generation(witness, first) > copied, "a later generation on the witness")
     first.kill()
     copy(older, first.directory)
     first.start()
-    assert first.ended() == GAVE_UP
-    assert "the data directory is an older copy of itself" in first.log()
+    assert_refused(first)
 
 
 @pytest.mark.slow
@@ -272,8 +329,8 @@ def test_a_broker_with_a_full_disk_raises_its_generation(make_cluster):
         broker.start()
     cluster.brokers[3].wait_for_log("metadata is loaded")
     full.wait_for_log("is nearly full")
-    before = stored_generation(full)
-    wait_for(lambda: stored_generation(cluster.brokers[3], of=full) > before, "a later generation on broker 3")
+    before = own_generation(full, cluster.brokers[3])
+    wait_for(lambda: heard_generation(cluster.brokers[3], full) > before, "a later generation on broker 3")
 
 
 def test_a_broker_says_that_it_cannot_store_its_generation(make_cluster):

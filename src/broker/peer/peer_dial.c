@@ -162,7 +162,8 @@ static bool check_directories(struct peer_dial *dial, const struct peer_hello_re
 static bool check_generations(struct peer_dial *dial, const struct peer_profile *profile)
 {
     const struct broker_shard *shard = dial->shard;
-    if (profile->caller_generation > (int64_t)atomic_load(&shard->broker->generation)) {
+    uint64_t own = own_generation_for(&shard->broker->own_generations, dial->broker_id);
+    if (profile->caller_generation > (int64_t)own) {
         broker_abandon_outdated(
             wire_string_from(cluster_directory_text(CLUSTER_DIRECTORY_OLD_COPY)));
     }

@@ -44,8 +44,8 @@ struct peer_profile {
     /* A feature that is in force there at a level beyond this build; level 0: none. */
     char unsupported_feature[PEER_FEATURE_NAME_BYTES_MAX + 1];
     int16_t unsupported_level;
-    /* The generation of its data directory, and the highest that it has heard of the caller's.
-     * -1: the build knows none. */
+    /* The generation of its data directory for the caller, and the highest that it has heard of the
+     * caller's.  -1: the build knows none. */
     int64_t generation;
     int64_t caller_generation;
     struct peer_origin origin;

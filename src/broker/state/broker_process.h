@@ -12,6 +12,7 @@
 #include "broker/state/broker_shard.h"
 #include "broker/state/client_listener.h"
 #include "broker/state/data_directory.h"
+#include "broker/state/own_generations.h"
 
 #include <stdatomic.h>
 
@@ -68,10 +69,8 @@ struct broker {
     /* A replica joins groups with a lower id instead of founding them (data_directory.h).  Shard 0
      * writes this. */
     _Atomic uint64_t first_founded_group_id;
-    /* The data directory's generation, and the newest that this process has synced (0: none).
-     * Shard 0 writes these. */
-    _Atomic uint64_t generation;
-    _Atomic uint64_t synced_generation;
+    struct own_generations own_generations;
+    _Atomic bool has_synced_generations;    /* this process has; shard 0 writes this */
     _Atomic bool lacks_controller;          /* shard 0 writes this */
     _Atomic uint8_t fitness;                /* enum fitness; shard 0 writes this */
     _Atomic uint32_t hot_trip_ms;           /* HotTripMs of PeerPing */

@@ -48,7 +48,8 @@
 #define DATA_FORMAT_SHARE_LOCKS 12     /* the same */
 #define DATA_FORMAT_RECYCLING 13       /* spares, and old bytes behind the end of a segment */
 #define DATA_FORMAT_FOUNDING_ID 14     /* a new version of a controller record */
-#define DATA_FORMAT_NEWEST DATA_FORMAT_FOUNDING_ID
+#define DATA_FORMAT_GENERATIONS 15     /* a generation for each other broker */
+#define DATA_FORMAT_NEWEST DATA_FORMAT_GENERATIONS
 
 /* A broker that founded the controller group, with the directory that it had then. */
 struct data_directory_founder {

@@ -18,19 +18,6 @@ uint64_t generations_find(const struct generations *generations, uint32_t broker
     return 0;
 }
 
-/* Ids form a ring, so that as many brokers remember each one, also while it is down. */
-static uint32_t find_farthest(const struct generations *generations)
-{
-    uint32_t farthest = 0;
-    for (uint32_t i = 1; i < generations->count; i++) {
-        if (generations->items[i].broker_id - generations->own_id >
-            generations->items[farthest].broker_id - generations->own_id) {
-            farthest = i;
-        }
-    }
-    return farthest;
-}
-
 void generations_note(struct generations *generations, uint32_t broker_id,
                       const struct uuid *directory_id, uint64_t number)
 {
@@ -42,11 +29,7 @@ void generations_note(struct generations *generations, uint32_t broker_id,
         at++;
     }
     if (at == GENERATIONS_MAX) {
-        at = find_farthest(generations);
-        if (broker_id - generations->own_id >
-            generations->items[at].broker_id - generations->own_id) {
-            return;
-        }
+        at--;
     } else if (at == generations->count) {
         generations->count++;
     }

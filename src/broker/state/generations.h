@@ -13,13 +13,13 @@
 #define BROKER_STATE_GENERATIONS_H
 
 #include "base/uuid.h"
+#include "cluster/cluster.h"
 
 #include <stdint.h>
 
-#define GENERATIONS_MAX 16 /* as many as fit a record of the commit checkpoint */
+#define GENERATIONS_MAX CLUSTER_BROKERS_ADMITTED_MAX
 
 struct generations {
-    uint32_t own_id; /* of more brokers, this one remembers those with the next ids */
     uint32_t count;
     struct generation {
         uint32_t broker_id;

@@ -10,6 +10,7 @@ broker_sources += files(
   'ballast.c',
   'jwks_keeper.c',
   'lasting_delay.c',
+  'own_generations.c',
   'sasl_facts.c',
   'shard_service.c',
 )

@@ -52,7 +52,7 @@ struct atlas {
     struct sim_disk_copy *copy; /* a copy of the disk of a host; NULL: none */
     uint32_t copied;            /* the host of that copy */
     struct cluster_directory copied_directory;
-    uint64_t copied_generation;
+    struct own_generations copied_generations;
     struct accident *accident;
     bool has_accident; /* it is still to come, or its wrong bytes are still there */
     bool is_old;       /* the injured host runs on its old copy and has not been refused yet */
@@ -577,7 +577,8 @@ static bool is_judged_old(struct atlas *atlas, uint32_t judge)
         is_old = cluster_directory_judge(shard->metadata, atlas->copied,
                                          &atlas->copied_directory) == CLUSTER_DIRECTORY_OLD_COPY ||
                  generations_find(&shard->generations, atlas->copied, &atlas->copied_directory.id) >
-                     atlas->copied_generation;
+                     own_generation_for(&atlas->copied_generations, judge) +
+                         1; /* one may be under way */
     }
     return is_old;
 }
@@ -591,7 +592,7 @@ static void take_copy(struct atlas *atlas, uint32_t host)
     atlas->copy = sim_disk_copy(host_at(atlas, host));
     atlas->copied = host;
     atlas->copied_directory = broker->own_directory;
-    atlas->copied_generation = atomic_load(&broker->generation) + 1; /* one may be under way */
+    own_generations_copy(&atlas->copied_generations, &broker->own_generations);
     sim_world_trace(atlas->sim->world, "host %u: its disk is copied", host);
 }
 

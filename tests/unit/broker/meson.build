@@ -34,7 +34,7 @@ test('broker_pattern_job', executable('test_pattern_job', 'test_pattern_job.c', 
   dependencies: [base_dependency, wire_dependency, pattern_dependency, cmocka_dependency]), suite: 'unit')
 
 # The infrastructure: pure parts, and a whole broker in the test's process.
-foreach name : ['age_clock', 'broker', 'listeners', 'lost_brokers', 'membership', 'peer_guard', 'tables', 'tombstone_floor']
+foreach name : ['age_clock', 'broker', 'generations', 'listeners', 'lost_brokers', 'membership', 'peer_guard', 'tables', 'tombstone_floor']
   test('broker_' + (name == 'broker' ? 'whole' : name),
     executable('test_broker_' + name, 'test_' + name + '.c',
       dependencies: [broker_dependency, cmocka_dependency]), suite: 'unit')
@@ -54,6 +54,7 @@ test('broker_forward', executable('test_forward', 'test_forward.c', 'loop_turn.c
                  consumer_dependency, producer_dependency, cmocka_dependency]), suite: 'unit')
 test('broker_peer_dial', executable('test_peer_dial', 'test_peer_dial.c', 'loop_turn.c',
   '../../../src/broker/peer/peer_profile.c', '../../../src/broker/state/generations.c', '../../../src/broker/peer/peer_origin.c',
+  '../../../src/broker/state/own_generations.c',
   '../../../src/broker/peer/peer_dial.c', '../../../src/broker/peer/peer_request_frame.c',
   '../../../src/broker/peer/peer_guard.c', '../../../src/broker/peer/cidr.c', '../../../src/broker/peer/given_up_judgement.c',
   include_directories: source_include,
@@ -63,6 +64,7 @@ test('broker_lasting_delay', executable('test_lasting_delay', 'test_lasting_dela
   include_directories: source_include, dependencies: [cmocka_dependency]), suite: 'unit')
 test('broker_peer_link', executable('test_peer_link', 'test_peer_link.c', 'loop_turn.c', '../../../src/broker/state/lasting_delay.c',
   '../../../src/broker/peer/peer_profile.c', '../../../src/broker/state/generations.c', '../../../src/broker/peer/peer_origin.c',
+  '../../../src/broker/state/own_generations.c',
   '../../../src/broker/peer/peer_link.c', '../../../src/broker/peer/peer_dial.c',
   '../../../src/broker/peer/peer_request_frame.c', '../../../src/broker/peer/peer_guard.c', '../../../src/broker/peer/cidr.c',
   '../../../src/broker/peer/given_up_judgement.c', include_directories: source_include,

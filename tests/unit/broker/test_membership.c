@@ -12,7 +12,6 @@
 #include "broker/controller/controller_members.h"
 #include "broker/controller/founding.h"
 #include "broker/reconcile/vote_census.h"
-#include "broker/state/generations.h"
 #include "cluster/feature.h"
 #include "cluster/racks.h"
 
@@ -418,20 +417,6 @@ static void test_a_dead_voter_that_is_alone_in_its_rack_is_replaced_until_it_ret
     cluster_metadata_free(world.metadata);
 }
 
-static void test_generations_of_the_next_brokers_outlast_news_of_all_others(void **state)
-{
-    (void)state;
-    struct generations known = {.own_id = 95};
-    const struct uuid id = directory(1);
-    generations_note(&known, 3, &id, 7);
-    for (uint32_t other = 4; other <= 100; other++) {
-        generations_note(&known, other, &id, other != known.own_id);
-    }
-    assert_int_equal(generations_find(&known, 3, &id), 7);
-    assert_int_equal(generations_find(&known, 96, &id), 1);
-    assert_int_equal(generations_find(&known, 94, &id), 0);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -447,7 +432,6 @@ int main(void)
         cmocka_unit_test(test_a_move_waits_for_votes_that_a_lost_disk_took),
         cmocka_unit_test(test_voters_survive_any_rack_in_whatever_order_brokers_come),
         cmocka_unit_test(test_a_dead_voter_that_is_alone_in_its_rack_is_replaced_until_it_returns),
-        cmocka_unit_test(test_generations_of_the_next_brokers_outlast_news_of_all_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

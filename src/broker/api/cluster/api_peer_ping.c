@@ -47,7 +47,8 @@ void api_peer_ping(struct request *request, struct peer_ping_request *body)
     peer_ping_response_init(&response);
     response.disk_answers = atomic_load(&request->shard->broker->shards_with_hung_disk) == 0;
     response.replicas_without_vote = vote_watch_without(request->shard);
-    response.generation = (int64_t)generation_to_announce(request->shard->broker);
+    response.generation =
+        (int64_t)generation_to_announce(request->shard->broker, request->peer_broker_id);
     struct time_range time = data_age_steady_time(request->shard);
     response.earliest_ms = time.earliest_ms;
     response.latest_ms = time.latest_ms;

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * test_generations.c -- tests the tables of generations, and what a data directory keeps of them.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "broker/peer/generation_store.h"
+#include "replica/commit_checkpoint_file.h"
+
+#include <cmocka.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define OTHERS (CLUSTER_BROKERS_ADMITTED_MAX - 1)
+#define SECTOR_BYTES 512
+
+static char directory[64];
+static const struct uuid directory_id = {{1}};
+
+static int make_directory(void **state)
+{
+    (void)state;
+    struct commit_checkpoint_owner owner = {.broker_id = 1000};
+    snprintf(directory, sizeof directory, "/tmp/flotilla-generations-XXXXXX");
+    return mkdtemp(directory) == NULL || commit_checkpoint_create(directory, &owner, false) != 0;
+}
+
+static const char *path_of(const char *name)
+{
+    static char path[128];
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    return path;
+}
+
+static int remove_directory(void **state)
+{
+    (void)state;
+    unlink(path_of("generations"));
+    unlink(path_of(COMMIT_CHECKPOINT_NAME));
+    return rmdir(directory);
+}
+
+static void store(const struct own_generations *own, const struct generations *others)
+{
+    struct generation_store_results results = generation_store_write(directory, own, others);
+    assert_true(results.write == 0 && results.sync == 0 && results.overflow == 0);
+}
+
+static void load(struct own_generations *own, struct generations *others)
+{
+    memset(own, 0, sizeof *own);
+    memset(others, 0, sizeof *others);
+    assert_int_equal(generation_store_read(directory, own, others), 0);
+}
+
+/* Stores one more generation for each broker from first_id on. */
+static void step(struct own_generations *own, struct generations *others, uint32_t first_id)
+{
+    own->highest++;
+    for (uint32_t id = first_id; id <= OTHERS; id++) {
+        own_generation_raise(own, id);
+        generations_note(others, id, &directory_id, own->highest + id);
+    }
+    store(own, others);
+}
+
+static void overwrite_sectors(uint32_t mask, const uint8_t *page)
+{
+    FILE *file = fopen(path_of(COMMIT_CHECKPOINT_NAME), "r+");
+    assert_non_null(file);
+    for (size_t at = 0; at < COMMIT_CHECKPOINT_PAGE_BYTES; at += SECTOR_BYTES, mask >>= 1) {
+        if (mask & 1) {
+            assert_int_equal(fseek(file, (long)at, SEEK_SET), 0);
+            assert_int_equal(fwrite(page + at, SECTOR_BYTES, 1, file), 1);
+        }
+    }
+    assert_int_equal(fclose(file), 0);
+}
+
+static void test_the_largest_cluster_is_remembered_whole(void **state)
+{
+    (void)state;
+    struct own_generations own = {.is_per_broker = true};
+    struct generations others = {0};
+    step(&own, &others, 1);
+    step(&own, &others, 2);
+    step(&own, &others, 2);
+    load(&own, &others);
+    assert_int_equal(own.highest, 3);
+    assert_int_equal(own_generation_for(&own, OTHERS + 1), 0);
+    for (uint32_t id = 1; id <= OTHERS; id++) {
+        assert_int_equal(own_generation_for(&own, id), id == 1 ? 1 : 3);
+        assert_int_equal(generations_find(&others, id, &directory_id), id == 1 ? 2 : 3 + id);
+    }
+}
+
+static void test_a_damaged_overflow_file_leaves_the_checkpoint(void **state)
+{
+    (void)state;
+    struct own_generations own = {.is_per_broker = true};
+    struct generations others = {0};
+    step(&own, &others, 1);
+    for (off_t length = 16 + 28 * OTHERS - 1; length >= 0; length--) {
+        assert_int_equal(truncate(path_of("generations"), length), 0);
+        load(&own, &others);
+        assert_int_equal(others.count, GENERATIONS_IN_CHECKPOINT_MAX);
+    }
+}
+
+static void test_a_small_cluster_needs_no_overflow_file(void **state)
+{
+    (void)state;
+    struct own_generations own = {.is_per_broker = true};
+    struct generations others = {0};
+    step(&own, &others, OTHERS - GENERATIONS_IN_CHECKPOINT_MAX + 1);
+    assert_int_equal(access(path_of("generations"), F_OK), -1);
+    load(&own, &others);
+    assert_int_equal(others.count, GENERATIONS_IN_CHECKPOINT_MAX);
+}
+
+static void test_an_earlier_format_gives_its_generation_to_every_broker(void **state)
+{
+    (void)state;
+    struct own_generations own = {.highest = 40, .unlisted = 40};
+    struct generations others = {0};
+    store(&own, &others);
+    load(&own, &others);
+    assert_false(own.is_per_broker);
+    own.is_per_broker = true;
+    step(&own, &others, OTHERS);
+    load(&own, &others);
+    assert_true(own.is_per_broker);
+    assert_int_equal(own_generation_for(&own, OTHERS), 41);
+    assert_int_equal(own_generation_for(&own, 1), 40);
+}
+
+static void test_no_torn_write_lowers_or_hides_a_generation(void **state)
+{
+    (void)state;
+    struct own_generations own = {.is_per_broker = true};
+    struct generations others = {0};
+    for (uint32_t stored = 1; stored <= 3; stored++) {
+        struct buf *before = NULL;
+        struct buf *after = NULL;
+        step(&own, &others, 2);
+        assert_int_equal(commit_checkpoint_read(directory, &before), 0);
+        step(&own, &others, 2);
+        assert_int_equal(commit_checkpoint_read(directory, &after), 0);
+        for (uint32_t lost = 0; lost < 256; lost++) {
+            struct own_generations found;
+            overwrite_sectors(lost, before->data);
+            load(&found, &others);
+            assert_in_range(own_generation_for(&found, OTHERS), own.highest - 1, found.highest);
+            assert_int_equal(own_generation_for(&found, 1), 0);
+            overwrite_sectors(lost, after->data);
+        }
+        step(&own, &others, 2); /* the next round tears the other places */
+        buf_release(before);
+        buf_release(after);
+    }
+}
+
+static void test_a_freed_slot_keeps_its_generation(void **state)
+{
+    (void)state;
+    struct own_generations own = {.is_per_broker = true};
+    struct cluster_metadata *metadata = cluster_metadata_new();
+    own_generation_raise(&own, 1);
+    own_generations_make_room(&own, metadata);
+    assert_int_equal(own_generation_for(&own, 2), 0);
+    for (uint32_t id = 1; id <= OWN_GENERATIONS_MAX + 1; id++) {
+        own_generation_raise(&own, id);
+    }
+    assert_int_equal(own_generation_for(&own, OWN_GENERATIONS_MAX + 1), 0);
+    own_generations_make_room(&own, metadata);
+    own_generation_raise(&own, OWN_GENERATIONS_MAX + 1);
+    assert_int_equal(own_generation_for(&own, 1), 2);
+    assert_int_equal(own_generation_for(&own, OWN_GENERATIONS_MAX + 1), 3);
+    cluster_metadata_free(metadata);
+}
+
+static void test_a_full_table_forgets_the_broker_that_was_silent_longest(void **state)
+{
+    (void)state;
+    struct generations known = {0};
+    for (uint32_t id = 1; id <= GENERATIONS_MAX; id++) {
+        generations_note(&known, id, &directory_id, 1);
+    }
+    generations_note(&known, 1, &directory_id, 2);
+    generations_note(&known, GENERATIONS_MAX + 1, &directory_id, 1);
+    assert_int_equal(generations_find(&known, 1, &directory_id), 2);
+    assert_int_equal(generations_find(&known, 2, &directory_id), 0);
+    assert_int_equal(generations_find(&known, 3, &directory_id), 1);
+}
+
+#define in_directory(test) cmocka_unit_test_setup_teardown(test, make_directory, remove_directory)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        in_directory(test_the_largest_cluster_is_remembered_whole),
+        in_directory(test_a_damaged_overflow_file_leaves_the_checkpoint),
+        in_directory(test_a_small_cluster_needs_no_overflow_file),
+        in_directory(test_an_earlier_format_gives_its_generation_to_every_broker),
+        in_directory(test_no_torn_write_lowers_or_hides_a_generation),
+        cmocka_unit_test(test_a_freed_slot_keeps_its_generation),
+        cmocka_unit_test(test_a_full_table_forgets_the_broker_that_was_silent_longest),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
