@@ -464,7 +464,8 @@ static struct buf *build(struct lane *lane, const struct batch *batch)
     return buf;
 }
 
-static void add_batch(struct lane *lane, uint32_t count)
+/* Each value gets extra_bytes beyond its drawn size. */
+static void add_batch(struct lane *lane, uint32_t count, uint32_t extra_bytes)
 {
     struct sim_producer *producer = lane->producer;
     struct prng *prng = client_prng(producer->client);
@@ -474,7 +475,7 @@ static void add_batch(struct lane *lane, uint32_t count)
     uint32_t key_count = history_of(producer)->topics[lane->topic].key_count;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t key = HISTORY_NO_KEY;
-        uint32_t bytes = HISTORY_VALUE_BYTES_MIN +
+        uint32_t bytes = HISTORY_VALUE_BYTES_MIN + extra_bytes +
                          (uint32_t)prng_below(prng, producer->options.record_bytes_max);
         if (key_count > 0) {
             key = (uint32_t)prng_below(prng, key_count);
@@ -582,7 +583,7 @@ static void wake(struct sim_producer *producer, uint32_t number)
     if (sleeper.lane->batch_count == 0) {
         producer->sleepers[number] = producer->sleepers[--producer->sleeper_count];
         replace_identity(sleeper.lane, sleeper.identity);
-        add_batch(sleeper.lane, 1);
+        add_batch(sleeper.lane, 1, 0);
         producer->next_lane = sleeper.lane;
     }
 }
@@ -657,7 +658,7 @@ static void load(struct io_timer *timer)
     }
     struct lane *lane = producer->options.changes_ids ? change_ids(producer) : draw_lane(producer);
     if (lane != NULL) {
-        add_batch(lane, 1 + (uint32_t)prng_below(prng, producer->options.records_max));
+        add_batch(lane, 1 + (uint32_t)prng_below(prng, producer->options.records_max), 0);
     }
     pump(producer);
 }
@@ -730,8 +731,14 @@ bool sim_producer_is_ready(const struct sim_producer *producer)
 
 void sim_producer_send_one(struct sim_producer *producer, uint32_t topic, uint32_t partition)
 {
+    sim_producer_send_padded(producer, topic, partition, 0);
+}
+
+void sim_producer_send_padded(struct sim_producer *producer, uint32_t topic, uint32_t partition,
+                              uint32_t extra_bytes)
+{
     require(sim_producer_is_ready(producer));
-    add_batch(&producer->lanes[topic][partition], 1);
+    add_batch(&producer->lanes[topic][partition], 1, extra_bytes);
     pump_later(producer, 0);
 }
 

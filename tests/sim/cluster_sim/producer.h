@@ -40,6 +40,9 @@ void sim_producer_quiet(struct sim_producer *producer);
 bool sim_producer_is_ready(const struct sim_producer *producer);
 /* Sends one value to a partition at once, whatever the load. */
 void sim_producer_send_one(struct sim_producer *producer, uint32_t topic, uint32_t partition);
+/* Does the same with a value that is so many bytes longer. */
+void sim_producer_send_padded(struct sim_producer *producer, uint32_t topic, uint32_t partition,
+                              uint32_t extra_bytes);
 /* Returns an id that has fallen asleep since the last call; -1: none.  No request of such an id is
  * on its way. */
 int64_t sim_producer_new_sleeper(struct sim_producer *producer);

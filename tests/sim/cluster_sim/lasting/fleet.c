@@ -4,6 +4,7 @@
  */
 #include "cluster_sim/lasting/fleet.h"
 
+#include "balance/layout.h"
 #include "base/memory.h"
 #include "broker/config/config_table.h"
 #include "broker/config/config_value.h"
@@ -24,6 +25,7 @@
 #define SEEDS_A_FAULT 1000000
 #define FAULTS_IN_TURN 12
 #define REST_SECONDS 10
+#define PROBE_BATCH_BYTES_MAX 100
 #define QUIET_BYTES_A_BROKER_SECOND 40000ULL
 
 enum { PROBE_CLIENT, BULK_CLIENT, LAST_CLIENT, CLIENTS };
@@ -316,6 +318,23 @@ static void check_safety(struct fleet *fleet)
     }
 }
 
+/* The planner weighs partitions in steps, and rightly moves replicas when weights change.  So the
+ * probe now writes past each step that it would otherwise reach within so many seconds. */
+static void pad_partitions(struct fleet *fleet, uint32_t seconds)
+{
+    int64_t growth = (int64_t)(seconds * FLEET_SECOND / PROBE_NS) * PROBE_BATCH_BYTES_MAX;
+    for (uint32_t i = 0; i < fleet->history.topic_count * PARTITIONS; i++) {
+        const char *topic = fleet->history.topics[i / PARTITIONS].name;
+        int64_t bytes = inspect_size_bytes(fleet->world, fleet->witness, topic, i % PARTITIONS);
+        const struct balance_partition grown = {.bytes = bytes + growth};
+        int64_t weight = layout_weight(&(struct layout_partition){.given = &grown}, LAYER_REPLICAS);
+        if (weight > bytes) {
+            sim_producer_send_padded(fleet->probe, i / PARTITIONS, i % PARTITIONS,
+                                     (uint32_t)(weight - bytes));
+        }
+    }
+}
+
 static void endure(struct fleet *fleet)
 {
     fleet_check_health(fleet, NULL);
@@ -325,7 +344,10 @@ static void endure(struct fleet *fleet)
     if (fleet->bulk != NULL) {
         sim_producer_quiet(fleet->bulk);
     }
-    if (fleet_pass(fleet, 30 * FLEET_SECOND)) {
+    if (fleet_pass(fleet, 10 * FLEET_SECOND)) {
+        pad_partitions(fleet, 20 + 15 + REST_SECONDS);
+    }
+    if (fleet_pass(fleet, 20 * FLEET_SECOND)) {
         fleet_check_health(fleet, fleet->fault->problem);
     }
     if (fleet_pass(fleet, 15 * FLEET_SECOND)) {

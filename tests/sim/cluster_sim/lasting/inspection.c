@@ -140,19 +140,45 @@ bool inspect_is_ready(struct sim_host *host)
            vote_watch_without(first_shard(host)) == 0;
 }
 
-int64_t inspect_end_offset(struct sim_host *host, const char *topic_name, uint32_t partition)
+static const struct cluster_partition *find_partition(struct sim_host *host, const char *topic_name,
+                                                      uint32_t partition)
 {
-    struct broker *broker = sim_host_broker(host);
     const struct cluster_topic *topic =
         cluster_topic_find(first_shard(host)->metadata, topic_name, strlen(topic_name));
-    uint64_t id = topic->partitions[partition].raft_group_id;
-    if (!cluster_partition_find_replica(&topic->partitions[partition], sim_host_number(host),
-                                        &(uint32_t){0})) {
+    return &topic->partitions[partition];
+}
+
+static struct replica_group *find_group(struct sim_host *host, uint64_t id)
+{
+    struct broker *broker = sim_host_broker(host);
+    return replica_group_find(
+        broker_shard_at(broker, replica_shard_of_group(id, broker->shard_count))->replicas, id);
+}
+
+int64_t inspect_end_offset(struct sim_host *host, const char *topic_name, uint32_t partition)
+{
+    const struct cluster_partition *found = find_partition(host, topic_name, partition);
+    if (!cluster_partition_find_replica(found, sim_host_number(host), &(uint32_t){0})) {
         return INT64_MAX;
     }
-    struct replica_group *group = replica_group_find(
-        broker_shard_at(broker, replica_shard_of_group(id, broker->shard_count))->replicas, id);
+    struct replica_group *group = find_group(host, found->raft_group_id);
     return group != NULL ? (int64_t)log_next_offset(replica_group_log(group)) : 0;
+}
+
+int64_t inspect_size_bytes(struct sim_world *world, uint32_t host, const char *topic_name,
+                           uint32_t partition)
+{
+    const struct cluster_partition *found =
+        find_partition(sim_host_at(world, host), topic_name, partition);
+    int64_t largest = 0;
+    for (uint32_t i = 0; i < found->replica_count; i++) {
+        struct sim_host *holder = sim_host_at(world, found->replicas[i]);
+        struct replica_group *group =
+            sim_host_broker(holder) != NULL ? find_group(holder, found->raft_group_id) : NULL;
+        int64_t bytes = group != NULL ? (int64_t)log_size_bytes(replica_group_log(group)) : 0;
+        largest = bytes > largest ? bytes : largest;
+    }
+    return largest;
 }
 
 int64_t inspect_unflushed_excess(struct sim_host *host)

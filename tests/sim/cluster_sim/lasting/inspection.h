@@ -27,6 +27,9 @@ enum fitness inspect_fitness(struct sim_host *host);
 bool inspect_is_ready(struct sim_host *host);
 /* Returns the end of the host's replica; INT64_MAX: the metadata gives it none. */
 int64_t inspect_end_offset(struct sim_host *host, const char *topic_name, uint32_t partition);
+/* Returns the size of the largest running replica of a partition in the host's metadata. */
+int64_t inspect_size_bytes(struct sim_world *world, uint32_t host, const char *topic_name,
+                           uint32_t partition);
 /* Returns by how many bytes the unflushed ones exceed their limit, or a negative number. */
 int64_t inspect_unflushed_excess(struct sim_host *host);
 
