@@ -300,6 +300,43 @@ def test_a_copy_that_has_run_beside_another_broker_for_longer_is_refused(make_cl
 
 
 @pytest.mark.slow
+def test_an_original_that_its_copy_has_overtaken_returns_without_meta(make_cluster):
+    cluster = make_cluster(size=4, **KEYS)
+    write_early(cluster)
+    write(cluster, range(EARLY, EARLY + LATE))
+    cluster.tool("topic", "configure", "t", "retention.ms=-1")
+    first, second, third, witness = cluster.brokers.values()
+    for broker in cluster.brokers.values():
+        broker.kill()
+    original = cluster.directory / "original"
+    copy(second.directory, original)
+    copied = own_generation(second, witness)
+    second.start()
+    witness.start()
+    wait_for(lambda: heard_generation(witness, second) > copied, "a generation that the original lacks")
+    second.kill()
+    copy(original, second.directory)
+    second.start()
+    assert_refused(second)
+    first.start()
+    third.start()
+    wait_until_whole(cluster)
+
+
+@pytest.mark.slow
+def test_a_witness_that_the_broker_cannot_dial_hears_its_generations(make_cluster):
+    cluster = make_cluster(**KEYS)
+    wait_for_level(cluster.start(), NEWEST)
+    first, _, witness = cluster.brokers.values()
+    first.kill()
+    ports = {broker: cluster.ports.take() if broker is witness else broker.peer_port for broker in cluster.brokers.values()}
+    first.extra["controllers"] = "[" + ", ".join(f"{broker.number}@{broker.host}:{port}" for broker, port in ports.items()) + "]"
+    before = own_generation(first, witness)
+    first.start()
+    wait_for(lambda: heard_generation(witness, first) > before, "a later generation on the witness")
+
+
+@pytest.mark.slow
 def test_a_broker_below_level_15_tells_its_generation_after_a_restart_without_a_controller(make_cluster):
     cluster = make_cluster(size=4, founding_level=14, **KEYS).start()
     first, second, third, witness = cluster.brokers.values()

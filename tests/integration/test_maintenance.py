@@ -110,3 +110,8 @@ def test_brokers_beyond_the_sixteenth_follow_the_metadata_and_lead(make_cluster)
     wait_for(lambda: all(fitness(cluster.brokers[1], number) == "fit" for number in cluster.brokers), "all brokers are fit")
     cluster.create_topic("t", 18, 1)
     assert leaders(cluster, "t", 18) == set(cluster.brokers)
+    generations = cluster.brokers[18].directory / "generations"
+    wait_for(lambda: generations.exists() and int.from_bytes(generations.read_bytes()[8:12], "big") == 17, "the generations of all others")
+    generations.unlink()
+    generations.mkdir()
+    cluster.brokers[18].wait_for_log("cannot store the generations of all other brokers")

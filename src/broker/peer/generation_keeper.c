@@ -4,6 +4,7 @@
  */
 #include "broker/peer/generation_keeper.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
@@ -18,6 +19,9 @@
 #include <string.h>
 
 #define GENERATION_NS 3000000000ull
+/* Idle links of a large cluster ping seldom.  They do so this long before each store, so that the
+ * news of a generation is durable within the promised ten seconds. */
+#define PING_LEAD_NS (PEER_LINK_PING_NS + 100000000ull)
 
 struct generation_keeper {
     struct broker_shard *shard;
@@ -26,8 +30,13 @@ struct generation_keeper {
     struct own_generations own; /* being written, as the next */
     struct generations others;
     uint64_t begin_ns;
-    struct generation_store_results results;
-    int result_before; /* of the write before; a lasting failure is logged once */
+    int write_result;
+    int sync_result;
+    int write_result_before; /* a lasting failure is logged once; as the next */
+    int overflow_result_before;
+    uint32_t witnesses[OWN_GENERATIONS_MAX]; /* the brokers whose generations rise next */
+    uint32_t witness_count;
+    uint64_t pause_ns; /* before the next tick */
 };
 
 uint64_t generation_to_announce(const struct broker *broker, uint32_t broker_id)
@@ -39,70 +48,118 @@ uint64_t generation_to_announce(const struct broker *broker, uint32_t broker_id)
     return generation > 0 ? generation - 1 : 0;
 }
 
-/* ---- Storing ---- */
+/* ---- Raising ---- */
 
-static void write_generations(struct io_work *work)
+static void add_witness(struct generation_keeper *keeper, uint32_t broker_id)
 {
-    struct generation_keeper *keeper = container_of(work, struct generation_keeper, work);
-    keeper->results = generation_store_write(keeper->shard->config->data_directory, &keeper->own,
-                                             &keeper->others);
+    if (keeper->witness_count < OWN_GENERATIONS_MAX &&
+        !array_has_id(keeper->witnesses, keeper->witness_count, broker_id)) {
+        keeper->witnesses[keeper->witness_count++] = broker_id;
+    }
 }
 
-/* After a failed write the generations stay, and the next attempt writes the records anew. */
-static void generations_written(struct io_work *work)
+void generation_keeper_pinged(struct broker_shard *shard, uint32_t broker_id)
 {
-    struct generation_keeper *keeper = container_of(work, struct generation_keeper, work);
-    struct broker *broker = keeper->shard->broker;
-    struct generation_store_results results = keeper->results;
-    keeper->is_writing = false;
-    disk_probe_note_sync(keeper->shard, io_now_ns(keeper->shard->loop) - keeper->begin_ns);
-    if (results.sync != 0 || results.write == -EIO) {
-        broker_abandon("cannot write the data directory's " COMMIT_CHECKPOINT_NAME " file");
+    add_witness(shard->generation_keeper, broker_id);
+}
+
+/* Raises the generation for each broker that is connected in either direction: the hello has shown
+ * that it knows no later one.  Returns false when there is no such broker. */
+static bool raise_generations(struct generation_keeper *keeper)
+{
+    struct own_generations *own = &keeper->own;
+    size_t position = 0;
+    const struct peer_status *status = NULL;
+    while ((status = peer_links_next(keeper->shard->links, &position)) != NULL) {
+        if (status->is_attached) {
+            add_witness(keeper, status->broker_id);
+        }
     }
-    if (results.overflow == -EIO) {
-        broker_abandon("cannot write the data directory's generations file");
+    if (keeper->witness_count == 0) {
+        return false;
     }
-    if (results.write == 0) {
-        own_generations_copy(&broker->own_generations, &keeper->own);
-        atomic_store(&broker->has_synced_generations, true);
+    own->highest++;
+    if (own->is_per_broker) {
+        for (uint32_t i = 0; i < keeper->witness_count; i++) {
+            own_generation_raise(own, keeper->witnesses[i]);
+        }
+    } else {
+        atomic_store(&own->unlisted, own->highest);
     }
-    int result = results.write != 0 ? results.write : results.overflow;
-    if (result != 0 && result != keeper->result_before) {
-        trace_warn("cannot store the generation of the data directory: %s", strerror(-result));
-    }
-    keeper->result_before = result;
+    keeper->witness_count = 0;
+    return true;
 }
 
 /* Forgets the brokers that have left, but only where they take up room. */
 static void forget_departed(struct broker_shard *shard, struct own_generations *own)
 {
-    struct generations *known = &shard->generations;
-    for (uint32_t i = known->count; i > 0 && known->count > GENERATIONS_IN_CHECKPOINT_MAX; i--) {
-        if (cluster_broker_find(shard->metadata, known->items[i - 1].broker_id) == NULL) {
-            known->items[i - 1] = known->items[--known->count];
-        }
+    if (shard->generations.count > GENERATIONS_IN_CHECKPOINT_MAX) {
+        generations_keep_registered(&shard->generations, shard->metadata);
     }
     own_generations_make_room(own, shard->metadata);
 }
 
-/* Raises the generation for each attached broker, whose hello has shown that it knows no later one.
- * Returns false when there is no such broker. */
-static bool raise_generations(const struct broker_shard *shard, struct own_generations *own)
+/* ---- Storing ---- */
+
+static void submit(struct generation_keeper *keeper, void (*run)(struct io_work *),
+                   void (*done)(struct io_work *))
 {
-    bool has_company = false;
-    size_t position = 0;
-    const struct peer_status *status = NULL;
-    while ((status = peer_links_next(shard->links, &position)) != NULL) {
-        has_company = has_company || status->is_attached;
-        if (status->is_attached && own->is_per_broker) {
-            own_generation_raise(own, status->broker_id);
-        }
+    keeper->is_writing = true;
+    keeper->work.run = run;
+    keeper->work.done = done;
+    io_sync_work_submit(keeper->shard->loop, &keeper->work);
+}
+
+static void write_overflow(struct io_work *work)
+{
+    struct generation_keeper *keeper = container_of(work, struct generation_keeper, work);
+    keeper->write_result = generation_store_write_overflow(keeper->shard->config->data_directory,
+                                                           &keeper->own, &keeper->others);
+}
+
+/* Each attempt writes a new file, so no failed sync is repeated. */
+static void overflow_written(struct io_work *work)
+{
+    struct generation_keeper *keeper = container_of(work, struct generation_keeper, work);
+    keeper->is_writing = false;
+    if (keeper->write_result == -EIO) {
+        broker_abandon("cannot write the data directory's generations file");
     }
-    own->highest += has_company;
-    if (!own->is_per_broker) {
-        atomic_store(&own->unlisted, own->highest);
+    if (keeper->write_result != 0 && keeper->write_result != keeper->overflow_result_before) {
+        trace_warn("cannot store the generations of all other brokers: %s",
+                   strerror(-keeper->write_result));
     }
-    return has_company;
+    keeper->overflow_result_before = keeper->write_result;
+}
+
+static void write_records(struct io_work *work)
+{
+    struct generation_keeper *keeper = container_of(work, struct generation_keeper, work);
+    keeper->write_result = generation_store_write(
+        keeper->shard->config->data_directory, &keeper->own, &keeper->others, &keeper->sync_result);
+}
+
+/* After a failed write the generations stay, and the next attempt writes the records anew. */
+static void records_written(struct io_work *work)
+{
+    struct generation_keeper *keeper = container_of(work, struct generation_keeper, work);
+    struct broker *broker = keeper->shard->broker;
+    int result = keeper->write_result;
+    keeper->is_writing = false;
+    disk_probe_note_sync(keeper->shard, io_now_ns(keeper->shard->loop) - keeper->begin_ns);
+    if (keeper->sync_result != 0 || result == -EIO) {
+        broker_abandon("cannot write the data directory's " COMMIT_CHECKPOINT_NAME " file");
+    }
+    if (result == 0) {
+        own_generations_copy(&broker->own_generations, &keeper->own);
+        atomic_store(&broker->has_synced_generations, true);
+    } else if (result != keeper->write_result_before) {
+        trace_warn("cannot store the generation of the data directory: %s", strerror(-result));
+    }
+    keeper->write_result_before = result;
+    if (result == 0 && keeper->others.count > GENERATIONS_IN_CHECKPOINT_MAX) {
+        submit(keeper, write_overflow, overflow_written);
+    }
 }
 
 /* A process first stores the generations that it has read.  One generation for all brokers rises
@@ -123,13 +180,30 @@ static void store_due(struct broker_shard *shard)
     }
     bool is_durable = own->highest == 0 || atomic_load(&broker->has_synced_generations);
     bool may_raise = is_durable && (own->is_per_broker || broker->has_joined);
-    if (may_raise ? !raise_generations(shard, own) : own->highest == 0) {
+    if (may_raise ? !raise_generations(keeper) : own->highest == 0) {
         return;
     }
     keeper->others = shard->generations;
-    keeper->is_writing = true;
     keeper->begin_ns = io_now_ns(shard->loop);
-    io_sync_work_submit(shard->loop, &keeper->work);
+    submit(keeper, write_records, records_written);
+}
+
+static void generation_keeper_tick(struct broker_shard *shard)
+{
+    struct generation_keeper *keeper = shard->generation_keeper;
+    if (keeper->pause_ns == GENERATION_NS - PING_LEAD_NS) {
+        peer_links_ping_all_next(shard->links);
+        keeper->pause_ns = PING_LEAD_NS;
+        return;
+    }
+    store_due(shard);
+    bool pings_seldom = peer_links_ping_ns_max(shard->links) > PEER_LINK_PING_NS;
+    keeper->pause_ns = pings_seldom ? GENERATION_NS - PING_LEAD_NS : GENERATION_NS;
+}
+
+static uint64_t generation_keeper_pause_ns(const struct broker_shard *shard)
+{
+    return shard->generation_keeper->pause_ns;
 }
 
 /* ---- Start and stop ---- */
@@ -138,8 +212,7 @@ static void generation_keeper_new(struct broker_shard *shard)
 {
     struct generation_keeper *keeper = memory_allocate_zeroed(sizeof *keeper);
     keeper->shard = shard;
-    keeper->work.run = write_generations;
-    keeper->work.done = generations_written;
+    keeper->pause_ns = GENERATION_NS;
     list_node_init(&keeper->work.node);
     shard->generation_keeper = keeper;
 }
@@ -160,8 +233,8 @@ const struct shard_service generation_keeper_service = {
     .is_for_shard_0 = true,
     .make = generation_keeper_new,
     .start = store_due,
-    .tick = store_due,
-    .tick_ns = GENERATION_NS,
+    .tick = generation_keeper_tick,
+    .next_tick_ns = generation_keeper_pause_ns,
     .is_idle = generation_keeper_is_idle,
     .free = generation_keeper_free,
 };

@@ -3,8 +3,7 @@
  * generation_keeper.h -- raises the generations of this broker's data directory
  * (state/own_generations.h), and stores them with those of the other brokers (state/generations.h).
  *
- * A generation rises only while another broker is connected.  So an older copy cannot catch up by
- * itself, and a single broker writes nothing.
+ * Generations rise only while other brokers are connected, so a single broker writes nothing.
  *
  * Locality: shard 0; generation_to_announce() on every shard.
  */
@@ -21,6 +20,8 @@ struct broker;
  * brokers from about the same moment fit together.  It is 0 until this process has synced one,
  * because the records that the start has read may be only in the page cache. */
 uint64_t generation_to_announce(const struct broker *broker, uint32_t broker_id);
+/* Notes a ping from shard 0 of another broker, which has thus accepted this directory. */
+void generation_keeper_pinged(struct broker_shard *shard, uint32_t broker_id);
 
 extern const struct shard_service generation_keeper_service;
 

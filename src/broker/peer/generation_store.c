@@ -109,30 +109,26 @@ static int write_records(struct io_file *file, const struct own_generations *own
     return result;
 }
 
-static int write_overflow(const char *directory, uint64_t highest, const struct generations *others)
+int generation_store_write(const char *directory, const struct own_generations *own,
+                           const struct generations *others, int *sync_result)
+{
+    struct io_file *file = NULL;
+    int result = commit_checkpoint_open(directory, &file);
+    result = result == 0 ? write_records(file, own, others) : result;
+    *sync_result = result == 0 ? io_file_sync(file) : 0;
+    io_file_release(file);
+    return result;
+}
+
+int generation_store_write_overflow(const char *directory, const struct own_generations *own,
+                                    const struct generations *others)
 {
     char path[PATH_MAX];
-    struct buf *record = encode_others(highest, others, others->count, OVERFLOW_BYTES_MAX);
+    struct buf *record = encode_others(own->highest, others, others->count, OVERFLOW_BYTES_MAX);
     int result = overflow_path(path, directory);
     result = result == 0 ? io_path_replace(path, record->data, record->length_bytes) : result;
     buf_release(record);
     return result;
-}
-
-struct generation_store_results generation_store_write(const char *directory,
-                                                       const struct own_generations *own,
-                                                       const struct generations *others)
-{
-    struct generation_store_results results = {0};
-    struct io_file *file = NULL;
-    results.write = commit_checkpoint_open(directory, &file);
-    results.write = results.write == 0 ? write_records(file, own, others) : results.write;
-    results.sync = results.write == 0 ? io_file_sync(file) : 0;
-    io_file_release(file);
-    if (results.write == 0 && results.sync == 0 && others->count > GENERATIONS_IN_CHECKPOINT_MAX) {
-        results.overflow = write_overflow(directory, own->highest, others);
-    }
-    return results;
 }
 
 /* ---- Reading ---- */
@@ -187,6 +183,15 @@ static void read_overflow(const char *directory, struct generations *others)
     buf_release(content);
 }
 
+/* A directory that got a new `commit-checkpoint` forgets all that it had heard. */
+static int forget_overflow(const char *directory, struct generations *others)
+{
+    char path[PATH_MAX];
+    int result = overflow_path(path, directory);
+    others->count = 0;
+    return result == 0 ? io_path_remove(path) : result;
+}
+
 /* Adds the newer record to the table, and returns its highest own generation. */
 static uint64_t read_others(const struct buf *content, struct generations *others)
 {
@@ -228,6 +233,9 @@ int generation_store_read(const char *directory, struct own_generations *own,
     if (result == 0) {
         read_overflow(directory, others);
         read_own(content, read_others(content, others), own);
+        if (own->highest == 0 && others->count > 0) {
+            result = forget_overflow(directory, others);
+        }
     }
     buf_release(content);
     return result;

@@ -30,7 +30,6 @@
 /* After a connection has lasted this long, the next attempt comes early.  Otherwise a peer that
  * accepts and closes at once would be dialled, and logged, twenty times a second. */
 #define HELD_NS 5000000000ull
-#define PING_NS 500000000ull
 #define SILENT_NS 10000000000ull
 #define IDLE_PINGS_A_TURN 8
 #define IDLE_PING_TURNS_MAX 10
@@ -157,7 +156,12 @@ static uint64_t turns_between_pings(const struct peer_links *links)
 
 uint64_t peer_links_ping_ns_max(const struct peer_links *links)
 {
-    return turns_between_pings(links) * PING_NS;
+    return turns_between_pings(links) * PEER_LINK_PING_NS;
+}
+
+void peer_links_ping_all_next(struct peer_links *links)
+{
+    links->ping_turns = turns_between_pings(links) - 1;
 }
 
 static void note_response(struct peer_link *link)
@@ -378,7 +382,7 @@ static void close_unused(struct peer_links *links)
 
 static void schedule_pings(struct peer_links *links)
 {
-    links->ping_due_ns = io_now_ns(links->shard->loop) + PING_NS;
+    links->ping_due_ns = io_now_ns(links->shard->loop) + PEER_LINK_PING_NS;
     io_timer_start(links->shard->loop, &links->ping, links->ping_due_ns);
 }
 

@@ -39,6 +39,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define PEER_LINK_PING_NS 500000000ull
+
 struct peer_links;
 struct peer_profile;
 
@@ -84,6 +86,8 @@ const struct peer_status *peer_link_status_of_shard_0(const struct peer_links *l
 struct peer_status *peer_links_next(const struct peer_links *links, size_t *position);
 /* Returns the longest time between two pings of a link. */
 uint64_t peer_links_ping_ns_max(const struct peer_links *links);
+/* Lets all idle links ping with the busy ones next time, within PEER_LINK_PING_NS. */
+void peer_links_ping_all_next(struct peer_links *links);
 
 /* Dials the brokers that have no link yet: at the start, and after a broker has registered. */
 void peer_links_update(struct peer_links *links);

@@ -3,9 +3,9 @@
  * generations.h -- the generations of the other brokers' data directories, as far as this broker
  * has heard of them.
  *
- * A running broker raises the generation of its data directory every few seconds, and tells the
- * others.  A directory with a lower generation than another broker has heard of is an older copy
- * (docs/internals/design/loss.md).
+ * A running broker raises its generation for this one every few seconds (own_generations.h).  A
+ * directory with a lower generation than this broker has heard of is an older copy
+ * (docs/internals/design/loss.md).  A broker's new directory does not displace its earlier one.
  *
  * Locality: plain data.  Each shard has a table, and fills it from its own pings.
  */
@@ -31,8 +31,11 @@ struct generations {
 /* Returns 0 when nothing is known about this directory. */
 uint64_t generations_find(const struct generations *generations, uint32_t broker_id,
                           const struct uuid *directory_id);
-/* Keeps the higher number.  A full table forgets the broker that was silent longest. */
+/* Keeps the higher number.  A full table forgets the directory that was silent longest. */
 void generations_note(struct generations *generations, uint32_t broker_id,
                       const struct uuid *directory_id, uint64_t number);
+/* Forgets the directories with which no broker is registered. */
+void generations_keep_registered(struct generations *generations,
+                                 const struct cluster_metadata *metadata);
 
 #endif

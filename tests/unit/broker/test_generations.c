@@ -47,8 +47,12 @@ static int remove_directory(void **state)
 
 static void store(const struct own_generations *own, const struct generations *others)
 {
-    struct generation_store_results results = generation_store_write(directory, own, others);
-    assert_true(results.write == 0 && results.sync == 0 && results.overflow == 0);
+    int sync_result = -1;
+    assert_int_equal(generation_store_write(directory, own, others, &sync_result), 0);
+    assert_int_equal(sync_result, 0);
+    if (others->count > GENERATIONS_IN_CHECKPOINT_MAX) {
+        assert_int_equal(generation_store_write_overflow(directory, own, others), 0);
+    }
 }
 
 static void load(struct own_generations *own, struct generations *others)
@@ -112,15 +116,17 @@ static void test_a_damaged_overflow_file_leaves_the_checkpoint(void **state)
     }
 }
 
-static void test_a_small_cluster_needs_no_overflow_file(void **state)
+static void test_a_new_checkpoint_voids_the_overflow_file(void **state)
 {
     (void)state;
     struct own_generations own = {.is_per_broker = true};
     struct generations others = {0};
-    step(&own, &others, OTHERS - GENERATIONS_IN_CHECKPOINT_MAX + 1);
-    assert_int_equal(access(path_of("generations"), F_OK), -1);
+    step(&own, &others, 1);
+    assert_int_equal(
+        commit_checkpoint_create(directory, &(struct commit_checkpoint_owner){0}, true), 0);
     load(&own, &others);
-    assert_int_equal(others.count, GENERATIONS_IN_CHECKPOINT_MAX);
+    assert_int_equal(others.count, 0);
+    assert_int_equal(access(path_of("generations"), F_OK), -1);
 }
 
 static void test_an_earlier_format_gives_its_generation_to_every_broker(void **state)
@@ -151,10 +157,14 @@ static void test_no_torn_write_lowers_or_hides_a_generation(void **state)
         assert_int_equal(commit_checkpoint_read(directory, &before), 0);
         step(&own, &others, 2);
         assert_int_equal(commit_checkpoint_read(directory, &after), 0);
+        assert_int_equal(unlink(path_of("generations")), 0);
         for (uint32_t lost = 0; lost < 256; lost++) {
             struct own_generations found;
+            struct generations heard;
             overwrite_sectors(lost, before->data);
-            load(&found, &others);
+            load(&found, &heard);
+            assert_true(generations_find(&heard, OTHERS, &directory_id) >=
+                        own.highest - 1 + OTHERS);
             assert_in_range(own_generation_for(&found, OTHERS), own.highest - 1, found.highest);
             assert_int_equal(own_generation_for(&found, 1), 0);
             overwrite_sectors(lost, after->data);
@@ -165,11 +175,32 @@ static void test_no_torn_write_lowers_or_hides_a_generation(void **state)
     }
 }
 
+/* Has broker 2, with directory_id. */
+static struct cluster_metadata *metadata_of_one(void)
+{
+    struct cluster_metadata *metadata = cluster_metadata_new();
+    struct cluster_broker broker = {.id = 2,
+                                    .kafka_host = "h",
+                                    .kafka_port = 1,
+                                    .peer_host = "h",
+                                    .peer_port = 2,
+                                    .directory.id = directory_id};
+    struct cluster_problem problem;
+    struct cluster_change change;
+    struct wire_writer record;
+    wire_writer_init(&record, 64);
+    cluster_plan_register_broker(metadata, &broker, NULL, &record, &problem);
+    (void)cluster_apply(metadata, record.buf->data, wire_writer_length(&record), &change);
+    wire_writer_free(&record);
+    assert_non_null(cluster_broker_find(metadata, 2));
+    return metadata;
+}
+
 static void test_a_freed_slot_keeps_its_generation(void **state)
 {
     (void)state;
     struct own_generations own = {.is_per_broker = true};
-    struct cluster_metadata *metadata = cluster_metadata_new();
+    struct cluster_metadata *metadata = metadata_of_one();
     own_generation_raise(&own, 1);
     own_generations_make_room(&own, metadata);
     assert_int_equal(own_generation_for(&own, 2), 0);
@@ -180,7 +211,25 @@ static void test_a_freed_slot_keeps_its_generation(void **state)
     own_generations_make_room(&own, metadata);
     own_generation_raise(&own, OWN_GENERATIONS_MAX + 1);
     assert_int_equal(own_generation_for(&own, 1), 2);
+    assert_int_equal(own_generation_for(&own, 2), 1);
     assert_int_equal(own_generation_for(&own, OWN_GENERATIONS_MAX + 1), 3);
+    cluster_metadata_free(metadata);
+}
+
+static void test_a_directory_is_remembered_until_the_table_is_tidied(void **state)
+{
+    (void)state;
+    const struct uuid renewed = {{2}};
+    struct cluster_metadata *metadata = metadata_of_one();
+    struct generations known = {0};
+    generations_note(&known, 1, &directory_id, 9);
+    generations_note(&known, 2, &directory_id, 5);
+    generations_note(&known, 2, &renewed, 1);
+    assert_int_equal(known.count, 3);
+    assert_int_equal(generations_find(&known, 2, &renewed), 1);
+    generations_keep_registered(&known, metadata);
+    assert_int_equal(known.count, 1);
+    assert_int_equal(generations_find(&known, 2, &directory_id), 5);
     cluster_metadata_free(metadata);
 }
 
@@ -205,10 +254,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         in_directory(test_the_largest_cluster_is_remembered_whole),
         in_directory(test_a_damaged_overflow_file_leaves_the_checkpoint),
-        in_directory(test_a_small_cluster_needs_no_overflow_file),
+        in_directory(test_a_new_checkpoint_voids_the_overflow_file),
         in_directory(test_an_earlier_format_gives_its_generation_to_every_broker),
         in_directory(test_no_torn_write_lowers_or_hides_a_generation),
         cmocka_unit_test(test_a_freed_slot_keeps_its_generation),
+        cmocka_unit_test(test_a_directory_is_remembered_until_the_table_is_tidied),
         cmocka_unit_test(test_a_full_table_forgets_the_broker_that_was_silent_longest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

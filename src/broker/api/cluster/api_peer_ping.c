@@ -43,6 +43,9 @@ void api_peer_ping(struct request *request, struct peer_ping_request *body)
     if (connection != NULL && connection_peer(connection)->holds_id) {
         peer_shard_heard(connection); /* brokers without common groups send no frames */
     }
+    if (connection != NULL && connection_peer(connection)->shard_id == 0) {
+        generation_keeper_pinged(request->shard, request->peer_broker_id);
+    }
     struct peer_ping_response response;
     peer_ping_response_init(&response);
     response.disk_answers = atomic_load(&request->shard->broker->shards_with_hung_disk) == 0;
