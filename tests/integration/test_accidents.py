@@ -17,6 +17,7 @@ from cluster import wait_for
 from levels import NEWEST, wait_for_level
 from messages import Client, batch, batches
 from stored_content import append
+from test_membership import add_broker, wait_for_voters
 
 ELECTION_MS = 200
 KEYS = {"tls": False, "shards": 1, "heartbeat_ms": 40, "election_ms": ELECTION_MS, "compaction_check_ms": 100,
@@ -246,6 +247,13 @@ def copy_before_witness(broker, witness):
     return older
 
 
+def add_witness(cluster):
+    """Adds broker 4, which makes no majority of the controllers with broker 1."""
+    add_broker(cluster, 4)
+    cluster.wait_until_ready()
+    wait_for_voters(cluster, {1, 2, 3}, {1, 2, 3, 4})
+
+
 def assert_refused(broker):
     assert broker.ended() == GAVE_UP
     assert "the data directory is an older copy of itself" in broker.log()
@@ -266,8 +274,9 @@ def test_a_snapshot_of_a_running_broker_is_refused(make_cluster):
 
 @pytest.mark.slow
 def test_a_copy_that_lacks_only_a_time_without_a_controller_is_refused(make_cluster):
-    cluster = make_cluster(size=4, **KEYS)
-    wait_for_level(cluster.start(), NEWEST)
+    cluster = make_cluster(**KEYS).start()
+    add_witness(cluster)
+    wait_for_level(cluster, NEWEST)
     first, _, _, witness = cluster.brokers.values()
     for broker in cluster.brokers.values():
         broker.kill()
@@ -338,7 +347,8 @@ def test_a_witness_that_the_broker_cannot_dial_hears_its_generations(make_cluste
 
 @pytest.mark.slow
 def test_a_broker_below_level_15_tells_its_generation_after_a_restart_without_a_controller(make_cluster):
-    cluster = make_cluster(size=4, founding_level=14, **KEYS).start()
+    cluster = make_cluster(founding_level=14, **KEYS).start()
+    add_witness(cluster)
     first, second, third, witness = cluster.brokers.values()
     wait_for(lambda: own_generation(witness, first) > 0, "a generation of the witness")
     witness.kill()

@@ -52,10 +52,11 @@ def greet_as(client, broker):
     assert client.read_frame()[4:6] == bytes(2), "the error code"
 
 
+@pytest.mark.parametrize("level", [1, NEWEST])
 @pytest.mark.parametrize("group_id", [1, 1001])
-def test_a_late_readmit_replica_removes_no_voter(make_cluster, group_id):
-    cluster = make_cluster(tls=False).start()
-    wait_for_level(cluster, NEWEST)
+def test_a_late_readmit_replica_removes_no_voter(make_cluster, group_id, level):
+    cluster = make_cluster(tls=False, founding_level=level).start()
+    wait_for_level(cluster, level)
     cluster.create_topic("t")
     wait_for(lambda: cluster.replicas_agree("t"), "all replicas")
     leader = cluster.controller() if group_id == 1 else cluster.leader_of("t")

@@ -5,7 +5,9 @@
 #include "broker/controller/membership_step.h"
 
 #include "base/trace.h"
-#include "cluster/feature.h"
+#include "broker/peer/peer_link.h"
+#include "broker/peer/peer_profile.h"
+#include "broker/state/broker_shard.h"
 #include "replica/recovery.h"
 
 #include <inttypes.h>
@@ -38,11 +40,12 @@ bool member_is_caught_up(const struct replica_group_view *view,
            (member->match_index >= view->commit_index || member->caught_up_ns_ago <= CAUGHT_UP_NS);
 }
 
-bool member_has_lost_vote(const struct cluster_metadata *metadata,
-                          const struct replica_group *group, uint32_t broker_id)
+bool member_has_lost_vote(const struct broker_shard *shard, const struct replica_group *group,
+                          uint32_t broker_id)
 {
-    /* The responses of the first release do not tell it. */
-    return cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) <= CLUSTER_LEVEL_FIRST ||
+    /* The responses of builds without profiles do not tell it. */
+    const struct peer_profile *profile = peer_link_profile(shard->links, broker_id);
+    return (profile != NULL && profile->build[0] == '\0') ||
            replica_group_is_voteless(group, broker_id);
 }
 

@@ -72,7 +72,7 @@ static void readmit(struct broker_shard *shard, const void *data)
     struct replica_group_view view;
     enum member_role next = MEMBER_NONE;
     replica_group_view(group, &view);
-    bool has_lost_vote = member_has_lost_vote(shard->metadata, group, readmission->broker_id);
+    bool has_lost_vote = member_has_lost_vote(shard, group, readmission->broker_id);
     if (view.membership_version <= partition->assignment_version &&
         next_role(&view, readmission, has_lost_vote, &next)) {
         replica_group_expect(group, readmission->broker_id, readmission->placement);
