@@ -316,6 +316,27 @@ static void test_leaders_stay_while_loads_vary_far_within_the_tolerance(void **s
     }
 }
 
+static void test_replicas_stay_while_bytes_vary_far_within_the_tolerance(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 20; seed++) {
+        struct balance_input input = cluster_of(seed, (struct cluster_shape){5, 5, 0, 3, 9, 1, 3});
+        struct prng prng;
+        int64_t bytes = 0;
+        prng_init(&prng, seed);
+        for (uint32_t round = 0; round < 20; round++) {
+            for (uint32_t i = 0; i < input.partition_count; i++) {
+                input.partitions[i].bytes = 1024 + (int64_t)prng_below(&prng, 16 << 10);
+            }
+            if (round == 0) {
+                (void)settle(&input);
+            }
+            assert_int_equal(apply_plan(&input, &bytes), 0);
+        }
+        random_cluster_free(&input);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -329,6 +350,7 @@ int main(void)
         cmocka_unit_test(test_leaders_in_step_with_shards_are_spread),
         cmocka_unit_test(test_a_hot_partition_stays_while_small_loads_vary),
         cmocka_unit_test(test_leaders_stay_while_loads_vary_far_within_the_tolerance),
+        cmocka_unit_test(test_replicas_stay_while_bytes_vary_far_within_the_tolerance),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
