@@ -21,11 +21,14 @@ broker_sim = executable('broker_sim',
   include_directories: cluster_sim_include,
   dependencies: [sim_world_dependency, admin_dependency])
 # A higher priority starts a long test early.  The suite many_seeds runs only in .ci/full.
-test('broker_sim', broker_sim, args: ['--seed', '1', '--seeds', '40'], suite: 'sim', timeout: 300, priority: 1)
+# The instrumented build takes a minute for each of these, so it leaves them to that suite.
+long_if_instrumented = get_option('branch_coverage') ? ['sim', 'many_seeds'] : ['sim']
+test('broker_sim', broker_sim, args: ['--seed', '1', '--seeds', '40'], suite: long_if_instrumented, timeout: 300,
+  priority: 1)
 test('broker_sim_more_seeds', broker_sim, args: ['--seed', '41', '--seeds', '60'], suite: ['sim', 'many_seeds'],
   timeout: 300)
-test('broker_sim_pipeline', broker_sim, args: ['--seed', '40000000', '--seeds', '16'], suite: 'sim', timeout: 300,
-  priority: 1)
+test('broker_sim_pipeline', broker_sim, args: ['--seed', '40000000', '--seeds', '16'], suite: long_if_instrumented,
+  timeout: 300, priority: 1)
 test('broker_sim_producers', broker_sim, args: ['--with', 'overload,expiry', '--seed', '1', '--seeds', '8'],
   suite: 'sim', timeout: 300)
 test('broker_sim_transactions', broker_sim, args: ['--with', 'reuse,idexpiry,epochs,txnchurn', '--seed', '1', '--seeds', '6'],
@@ -35,7 +38,7 @@ test('broker_sim_features', broker_sim, args: ['--seed', '100000000', '--seeds',
 test('broker_sim_accidents', broker_sim, args: ['--with', 'accident', '--seed', '1000', '--seeds', '20'],
   suite: 'sim', timeout: 300)
 test('broker_sim_crash_loops', broker_sim, args: ['--with', 'crashloop', '--seed', '60000000', '--seeds', '10'],
-  suite: 'sim', timeout: 300)
+  suite: long_if_instrumented, timeout: 300)
 test('broker_sim_backups', broker_sim, args: ['--with', 'backup', '--seed', '100000000', '--seeds', '6'],
   suite: ['sim', 'many_seeds'], timeout: 300)
 test('broker_sim_copies', broker_sim, args: ['--with', 'clone,coldcopy,exchange,archiveloss', '--seed', '1', '--seeds', '12'],
@@ -44,7 +47,8 @@ test('broker_sim_lasting', broker_sim, args: ['--with', 'lasting', '--seed', '0'
   suite: ['sim', 'many_seeds'], timeout: 300, priority: 1)
 test('broker_sim_sweep', broker_sim, args: ['--with', 'sweep', '--seed', '0', '--seeds', '1000'],
   suite: ['sim', 'many_seeds'], timeout: 300, priority: 1)
-test('broker_sim_recycling', broker_sim, args: ['--with', 'recycle', '--seed', '60000000', '--seeds', '20'], suite: 'sim', timeout: 300)
+test('broker_sim_recycling', broker_sim, args: ['--with', 'recycle', '--seed', '60000000', '--seeds', '20'],
+  suite: long_if_instrumented, timeout: 300)
 test('broker_sim_recycling_sweep', broker_sim, args: ['--with', 'sweep,recycle', '--seed', '0', '--seeds', '1000'],
   suite: ['sim', 'many_seeds'], timeout: 300)
 test('broker_sim_kept_seeds', broker_sim, args: ['--seed-file', files('seeds.txt')], suite: ['sim', 'many_seeds'],
