@@ -5,7 +5,7 @@ from cluster import wait_for
 from messages import Client
 
 FEATURE = "flotilla.version"
-NEWEST = 15
+NEWEST = 16
 
 
 def level_of(broker):

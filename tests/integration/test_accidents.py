@@ -15,7 +15,7 @@ import pytest
 
 from cluster import wait_for
 from levels import NEWEST, wait_for_level
-from messages import Client, batch, batches
+from messages import Client, batch, batches, crc32c
 from stored_content import append
 from test_membership import add_broker, wait_for_voters
 
@@ -222,13 +222,18 @@ def newer_record(broker, position, size):
     return max(content[:size], content[size:2 * size])
 
 
+def directory_id(broker):
+    return (broker.directory / "meta").read_bytes()[28:44]
+
+
 def own_generation(broker, witness):
     """Returns the generation that the broker has stored for the witness."""
     record = newer_record(broker, 1536, 1280)
     highest, unlisted, count = struct.unpack_from(">QQI", record)
     if highest == 0:
         return struct.unpack_from(">Q", newer_record(broker, 512, 512))[0]
-    return dict(struct.iter_unpack(">II", record[20:20 + 8 * count])).get(witness.number, unlisted)
+    slots = dict(struct.iter_unpack(">II", record[20:20 + 8 * count]))
+    return slots.get(crc32c(directory_id(witness)) | 1 << 31, slots.get(witness.number, unlisted))
 
 
 def heard_generation(witness, broker):
@@ -309,6 +314,69 @@ def test_a_copy_that_has_run_beside_another_broker_for_longer_is_refused(make_cl
 
 
 @pytest.mark.slow
+def test_a_copy_that_has_run_beside_the_unmounted_disk_of_its_witness_is_refused(make_cluster):
+    cluster = make_cluster(**KEYS)
+    wait_for_level(cluster.start(), NEWEST)
+    witness, second, _ = cluster.brokers.values()
+    older = copy_before_witness(second, witness)
+    for broker in cluster.brokers.values():
+        broker.kill()
+    heard = heard_generation(witness, second)
+    copy(older, second.directory)
+    unmounted = witness.directory.rename(cluster.directory / "unmounted")
+    second.start()
+    witness.start()
+    wait_for(lambda: own_generation(second, witness) >= heard, "as many generations as the witness knows")
+    witness.kill()
+    copy(unmounted, witness.directory)
+    witness.start()
+    assert_refused(second)
+
+
+@pytest.mark.slow
+def test_a_copy_ends_when_a_witness_that_joined_later_calls(make_cluster):
+    cluster = make_cluster(**KEYS)
+    wait_for_level(cluster.start(), NEWEST)
+    first, second, third = cluster.brokers.values()
+    first.kill()
+    older = cluster.directory / "older"
+    copy_while_running(second, older)
+    founders = "[" + ", ".join(f"{broker.number}@{broker.host}:{broker.peer_port}" for broker in (first, second, third)) + "]"
+    first.extra["controllers"] = second.extra["controllers"] = founders
+    witness = add_broker(cluster, 4)
+    wait_for(witness.is_ready, "the witness to join")
+    wait_for(lambda: heard_generation(witness, second) > 0, "a generation on the witness")
+    for broker in (witness, second, third):
+        broker.kill()
+    copy(older, second.directory)
+    first.start()
+    second.start()
+    wait_for(second.is_ready, "the copy to run beside a broker that knows no better")
+    first.kill()  # this controller leader would refuse the witness, which it has never known
+    witness.start()
+    assert_refused(second)
+
+
+@pytest.mark.slow
+def test_a_witness_without_meta_and_without_a_controller_remembers_a_generation(make_cluster):
+    cluster = make_cluster(**KEYS)
+    wait_for_level(cluster.start(), NEWEST)
+    witness, second, _ = cluster.brokers.values()
+    for broker in cluster.brokers.values():
+        broker.kill()
+    (witness.directory / "meta").unlink()
+    second.start()
+    witness.start()
+    older = copy_before_witness(second, witness)
+    second.kill()
+    witness.kill()
+    copy(older, second.directory)
+    witness.start()
+    second.start()
+    assert_refused(second)
+
+
+@pytest.mark.slow
 def test_an_original_that_its_copy_has_overtaken_returns_without_meta(make_cluster):
     cluster = make_cluster(size=4, **KEYS)
     write_early(cluster)
@@ -333,16 +401,17 @@ def test_an_original_that_its_copy_has_overtaken_returns_without_meta(make_clust
 
 
 @pytest.mark.slow
-def test_a_witness_that_the_broker_cannot_dial_hears_its_generations(make_cluster):
+def test_half_connected_brokers_hear_each_others_generations(make_cluster):
     cluster = make_cluster(**KEYS)
     wait_for_level(cluster.start(), NEWEST)
     first, _, witness = cluster.brokers.values()
     first.kill()
     ports = {broker: cluster.ports.take() if broker is witness else broker.peer_port for broker in cluster.brokers.values()}
     first.extra["controllers"] = "[" + ", ".join(f"{broker.number}@{broker.host}:{port}" for broker, port in ports.items()) + "]"
-    before = own_generation(first, witness)
     first.start()
-    wait_for(lambda: heard_generation(witness, first) > before, "a later generation on the witness")
+    before, witness_before = own_generation(first, witness), own_generation(witness, first)
+    wait_for(lambda: heard_generation(witness, first) > before, "a later generation on the caller")
+    wait_for(lambda: heard_generation(first, witness) > witness_before, "a later generation on the broker that cannot dial")
 
 
 @pytest.mark.slow

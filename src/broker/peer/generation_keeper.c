@@ -4,7 +4,6 @@
  */
 #include "broker/peer/generation_keeper.h"
 
-#include "base/array.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
@@ -34,33 +33,34 @@ struct generation_keeper {
     int sync_result;
     int write_result_before; /* a lasting failure is logged once; as the next */
     int overflow_result_before;
-    uint32_t witnesses[OWN_GENERATIONS_MAX]; /* the brokers whose generations rise next */
+    struct witness witnesses[OWN_GENERATIONS_MAX]; /* their generations rise next */
     uint32_t witness_count;
     uint64_t pause_ns; /* before the next tick */
 };
 
-uint64_t generation_to_announce(const struct broker *broker, uint32_t broker_id)
-{
-    if (!atomic_load(&broker->has_synced_generations)) {
-        return 0;
-    }
-    uint64_t generation = own_generation_for(&broker->own_generations, broker_id);
-    return generation > 0 ? generation - 1 : 0;
-}
-
 /* ---- Raising ---- */
 
-static void add_witness(struct generation_keeper *keeper, uint32_t broker_id)
+/* Keeps only the latest directory of a broker, so that no generation rises twice at once. */
+static void add_witness(struct generation_keeper *keeper, const struct witness *witness)
 {
-    if (keeper->witness_count < OWN_GENERATIONS_MAX &&
-        !array_has_id(keeper->witnesses, keeper->witness_count, broker_id)) {
-        keeper->witnesses[keeper->witness_count++] = broker_id;
+    uint32_t at = 0;
+    while (at < keeper->witness_count && keeper->witnesses[at].broker_id != witness->broker_id) {
+        at++;
+    }
+    if (at < OWN_GENERATIONS_MAX) {
+        keeper->witnesses[at] = *witness;
+        keeper->witness_count += at == keeper->witness_count;
     }
 }
 
-void generation_keeper_pinged(struct broker_shard *shard, uint32_t broker_id)
+void generation_keeper_pinged(struct broker_shard *shard, const struct witness *caller,
+                              int64_t generation)
 {
-    add_witness(shard->generation_keeper, broker_id);
+    add_witness(shard->generation_keeper, caller);
+    if (generation > 0) {
+        generations_note(&shard->generations, caller->broker_id, &caller->directory_id,
+                         (uint64_t)generation);
+    }
 }
 
 /* Raises the generation for each broker that is connected in either direction: the hello has shown
@@ -72,7 +72,7 @@ static bool raise_generations(struct generation_keeper *keeper)
     const struct peer_status *status = NULL;
     while ((status = peer_links_next(keeper->shard->links, &position)) != NULL) {
         if (status->is_attached) {
-            add_witness(keeper, status->broker_id);
+            add_witness(keeper, &(struct witness){status->broker_id, status->directory_id});
         }
     }
     if (keeper->witness_count == 0) {
@@ -81,7 +81,7 @@ static bool raise_generations(struct generation_keeper *keeper)
     own->highest++;
     if (own->is_per_broker) {
         for (uint32_t i = 0; i < keeper->witness_count; i++) {
-            own_generation_raise(own, keeper->witnesses[i]);
+            own_generation_raise(own, &keeper->witnesses[i]);
         }
     } else {
         atomic_store(&own->unlisted, own->highest);
@@ -152,7 +152,7 @@ static void records_written(struct io_work *work)
     }
     if (result == 0) {
         own_generations_copy(&broker->own_generations, &keeper->own);
-        atomic_store(&broker->has_synced_generations, true);
+        atomic_store(&broker->own_generations.is_synced, true);
     } else if (result != keeper->write_result_before) {
         trace_warn("cannot store the generation of the data directory: %s", strerror(-result));
     }
@@ -175,12 +175,14 @@ static void store_due(struct broker_shard *shard)
     }
     own_generations_copy(own, &broker->own_generations);
     own->is_per_broker = own->is_per_broker || shard->data_format >= DATA_FORMAT_GENERATIONS;
+    own->is_per_directory = shard->data_format >= DATA_FORMAT_WITNESSES;
     if (broker->has_joined) {
         forget_departed(shard, own);
     }
-    bool is_durable = own->highest == 0 || atomic_load(&broker->has_synced_generations);
+    bool is_durable = own->highest == 0 || atomic_load(&broker->own_generations.is_synced);
     bool may_raise = is_durable && (own->is_per_broker || broker->has_joined);
-    if (may_raise ? !raise_generations(keeper) : own->highest == 0) {
+    bool knows_any = own->highest > 0 || shard->generations.count > 0;
+    if (may_raise ? !raise_generations(keeper) : !knows_any) {
         return;
     }
     keeper->others = shard->generations;

@@ -8,7 +8,8 @@
  *
  * - others: number of brokers (4), each with broker id (4), directory id (16) and generation (8).
  * - own, from DATA_FORMAT_GENERATIONS on: generation for unlisted brokers (8), number of brokers
- *   (4), each with broker id (4) and generation (4).
+ *   (4), each with broker id (4) and generation (4).  From DATA_FORMAT_WITNESSES on, the key of a
+ *   directory (own_generations.h) can stand in place of a broker id.
  *
  * The file `generations` is a longer record of the others.  A missing or stale one only weakens the
  * check, so older builds may ignore it.
@@ -139,22 +140,22 @@ static bool has_valid_crc(struct wire_cursor *cursor, const uint8_t *record, siz
     return wire_remaining(cursor) >= sizeof crc && wire_read_uint32(cursor) == crc;
 }
 
-/* Returns the highest own generation, or 0 when the record is invalid. */
-static uint64_t decode_others(const uint8_t *record, size_t length, struct generations *others)
+/* Returns the highest own generation, or -1 when the record is invalid. */
+static int64_t decode_others(const uint8_t *record, size_t length, struct generations *others)
 {
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, record, length, NULL);
-    uint64_t highest = (uint64_t)wire_read_int64(&cursor);
+    int64_t highest = wire_read_int64(&cursor);
     others->count = wire_read_uint32(&cursor);
     if (others->count > GENERATIONS_MAX) {
-        return 0;
+        return -1;
     }
     for (uint32_t i = 0; i < others->count; i++) {
         others->items[i].broker_id = wire_read_uint32(&cursor);
         others->items[i].directory_id = wire_read_uuid(&cursor);
         others->items[i].number = (uint64_t)wire_read_int64(&cursor);
     }
-    return has_valid_crc(&cursor, record, length) ? highest : 0;
+    return has_valid_crc(&cursor, record, length) ? highest : -1;
 }
 
 static bool decode_own(const uint8_t *record, struct own_generations *own)
@@ -177,7 +178,7 @@ static void read_overflow(const char *directory, struct generations *others)
     struct buf *content = NULL;
     if (overflow_path(path, directory) == 0 &&
         io_path_read(path, OVERFLOW_BYTES_MAX, &content) == 0 &&
-        decode_others(content->data, content->length_bytes, others) == 0) {
+        decode_others(content->data, content->length_bytes, others) < 0) {
         others->count = 0;
     }
     buf_release(content);
@@ -192,11 +193,11 @@ static int forget_overflow(const char *directory, struct generations *others)
     return result == 0 ? io_path_remove(path) : result;
 }
 
-/* Adds the newer record to the table, and returns its highest own generation. */
-static uint64_t read_others(const struct buf *content, struct generations *others)
+/* Adds the newer record to the table, and returns its highest own generation; -1: none is valid. */
+static int64_t read_others(const struct buf *content, struct generations *others)
 {
     struct generations found[2];
-    uint64_t highest[2] = {0};
+    int64_t highest[2] = {-1, -1};
     for (uint64_t i = 0; i < 2; i++) {
         if (content->length_bytes >= others_position(i) + OTHERS_RECORD_BYTES) {
             highest[i] =
@@ -204,7 +205,7 @@ static uint64_t read_others(const struct buf *content, struct generations *other
         }
     }
     size_t newer = highest[1] > highest[0];
-    for (uint32_t i = highest[newer] > 0 ? found[newer].count : 0; i > 0; i--) {
+    for (uint32_t i = highest[newer] >= 0 ? found[newer].count : 0; i > 0; i--) {
         const struct generation *known = &found[newer].items[i - 1];
         generations_note(others, known->broker_id, &known->directory_id, known->number);
     }
@@ -232,8 +233,9 @@ int generation_store_read(const char *directory, struct own_generations *own,
     int result = commit_checkpoint_read(directory, &content);
     if (result == 0) {
         read_overflow(directory, others);
-        read_own(content, read_others(content, others), own);
-        if (own->highest == 0 && others->count > 0) {
+        int64_t highest = read_others(content, others);
+        read_own(content, highest > 0 ? (uint64_t)highest : 0, own);
+        if (highest < 0 && own->highest == 0 && others->count > 0) {
             result = forget_overflow(directory, others);
         }
     }

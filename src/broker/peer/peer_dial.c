@@ -18,11 +18,13 @@
 #include "broker/state/broker_process.h"
 #include "cluster/feature.h"
 #include "wire/peer_hello.h"
+#include "wire/peer_ping.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#define PING_VERSION_GENERATIONS 5
 #define HELLO_CORRELATION_ID 0
 #define RESPONSE_BYTES_MAX (64u << 20)
 #define HELLO_RESPONSE_BYTES_MAX 8192u /* with the profile of a later build */
@@ -157,18 +159,42 @@ static bool check_directories(struct peer_dial *dial, const struct peer_hello_re
     return true;
 }
 
+/* Tells an older copy what it lacks, and hangs up.  The copy may never dial this broker: it knows
+ * none that joined after it was taken. */
+static void send_last_ping(struct peer_dial *dial, const struct peer_profile *profile,
+                           uint64_t heard_generation)
+{
+    struct peer_ping_request ping;
+    struct wire_writer writer;
+    int16_t version = peer_profile_highest(profile, PEER_PING_TYPE, PEER_PING_VERSION_MAX);
+    if (version < PING_VERSION_GENERATIONS) {
+        return;
+    }
+    peer_ping_request_init(&ping);
+    ping.directory_id = dial->shard->broker->own_directory.id;
+    ping.heard_generation = (int64_t)heard_generation;
+    peer_request_frame_begin(&writer, PEER_PING_TYPE, 0);
+    peer_request_frame_set_version(&writer, version);
+    peer_ping_request_encode(&ping, version, &writer);
+    peer_request_frame_send(&writer, dial->stream);
+    dial->is_closed_by_us = true;
+    io_stream_close_after_sending(dial->stream);
+}
+
 /* Ends this process when the other broker has heard of a later generation of its data directory.
  * Returns false when the other broker's directory is the older copy. */
 static bool check_generations(struct peer_dial *dial, const struct peer_profile *profile)
 {
     const struct broker_shard *shard = dial->shard;
-    uint64_t own = own_generation_for(&shard->broker->own_generations, dial->broker_id);
+    struct witness witness = {dial->broker_id, dial->directory_id};
+    uint64_t own = own_generation_for(&shard->broker->own_generations, &witness);
     if (profile->caller_generation > (int64_t)own) {
         broker_abandon_outdated(
             wire_string_from(cluster_directory_text(CLUSTER_DIRECTORY_OLD_COPY)));
     }
     uint64_t known = generations_find(&shard->generations, dial->broker_id, &dial->directory_id);
     if (profile->generation >= 0 && (uint64_t)profile->generation < known) {
+        send_last_ping(dial, profile, known);
         fail(dial, "its data directory is out of date");
         return false;
     }

@@ -183,6 +183,7 @@ static void link_ready(struct peer_dial *dial)
     link->status.disk_answers = true;
     link->status.fitness = FITNESS_STARTING; /* until the first ping */
     link->status.reached_count = 0;
+    link->status.directory_id = dial->directory_id;
     link->status.is_gone = false;
     link->status.is_attached = true;
     link->has_reported_votes = false;
@@ -335,7 +336,11 @@ static void send_ping(struct peer_link *link)
 {
     struct peer_ping_request ping;
     struct wire_writer writer;
+    const struct broker *broker = link->links->shard->broker;
     peer_ping_request_init(&ping);
+    ping.directory_id = broker->own_directory.id;
+    ping.generation = (int64_t)own_generation_to_announce(
+        &broker->own_generations, &(struct witness){link->broker_id, link->dial.directory_id});
     peer_request_frame_begin(&writer, PEER_PING_TYPE, 0);
     peer_request_frame_set_version(&writer, ping_version(link));
     peer_ping_request_encode(&ping, ping_version(link), &writer);

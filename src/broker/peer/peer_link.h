@@ -68,6 +68,7 @@ struct peer_status {
     uint64_t broken_since_ns;    /* with is_reached_by_others */
     uint32_t round_trip_ms;      /* lasting */
     uint32_t comparable_trip_ms; /* the same without the delay of a higher load */
+    struct uuid directory_id;    /* with is_attached */
     uint32_t sent_bytes_per_ms;  /* from the last response, as the next */
     uint32_t hot_trip_ms;
     uint32_t reached_count; /* only on shard 0, as the next */

@@ -70,7 +70,6 @@ struct broker {
      * writes this. */
     _Atomic uint64_t first_founded_group_id;
     struct own_generations own_generations;
-    _Atomic bool has_synced_generations;    /* this process has; shard 0 writes this */
     _Atomic bool lacks_controller;          /* shard 0 writes this */
     _Atomic uint8_t fitness;                /* enum fitness; shard 0 writes this */
     _Atomic uint32_t hot_trip_ms;           /* HotTripMs of PeerPing */

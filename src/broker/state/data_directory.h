@@ -49,7 +49,8 @@
 #define DATA_FORMAT_RECYCLING 13       /* spares, and old bytes behind the end of a segment */
 #define DATA_FORMAT_FOUNDING_ID 14     /* a new version of a controller record */
 #define DATA_FORMAT_GENERATIONS 15     /* a generation for each other broker */
-#define DATA_FORMAT_NEWEST DATA_FORMAT_GENERATIONS
+#define DATA_FORMAT_WITNESSES 16       /* a generation for each other data directory */
+#define DATA_FORMAT_NEWEST DATA_FORMAT_WITNESSES
 
 /* A broker that founded the controller group, with the directory that it had then. */
 struct data_directory_founder {

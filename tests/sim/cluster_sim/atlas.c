@@ -574,10 +574,11 @@ static bool is_judged_old(struct atlas *atlas, uint32_t judge)
     bool is_old = broker != NULL;
     for (uint32_t i = 0; is_old && i < broker_shard_count(broker); i++) {
         const struct broker_shard *shard = broker_shard_at(broker, i);
+        struct witness witness = {judge, broker->own_directory.id};
         is_old = cluster_directory_judge(shard->metadata, atlas->copied,
                                          &atlas->copied_directory) == CLUSTER_DIRECTORY_OLD_COPY ||
                  generations_find(&shard->generations, atlas->copied, &atlas->copied_directory.id) >
-                     own_generation_for(&atlas->copied_generations, judge) +
+                     own_generation_for(&atlas->copied_generations, &witness) +
                          1; /* one may be under way */
     }
     return is_old;

@@ -18,6 +18,8 @@
 
 #define OTHERS (CLUSTER_BROKERS_ADMITTED_MAX - 1)
 #define SECTOR_BYTES 512
+/* Broker 2 has directory_id. */
+#define WITNESS(id) (&(struct witness){id, {{(uint8_t)((id)-1)}}})
 
 static char directory[64];
 static const struct uuid directory_id = {{1}};
@@ -67,7 +69,7 @@ static void step(struct own_generations *own, struct generations *others, uint32
 {
     own->highest++;
     for (uint32_t id = first_id; id <= OTHERS; id++) {
-        own_generation_raise(own, id);
+        own_generation_raise(own, WITNESS(id));
         generations_note(others, id, &directory_id, own->highest + id);
     }
     store(own, others);
@@ -96,9 +98,9 @@ static void test_the_largest_cluster_is_remembered_whole(void **state)
     step(&own, &others, 2);
     load(&own, &others);
     assert_int_equal(own.highest, 3);
-    assert_int_equal(own_generation_for(&own, OTHERS + 1), 0);
+    assert_int_equal(own_generation_for(&own, WITNESS(OTHERS + 1)), 0);
     for (uint32_t id = 1; id <= OTHERS; id++) {
-        assert_int_equal(own_generation_for(&own, id), id == 1 ? 1 : 3);
+        assert_int_equal(own_generation_for(&own, WITNESS(id)), id == 1 ? 1 : 3);
         assert_int_equal(generations_find(&others, id, &directory_id), id == 1 ? 2 : 3 + id);
     }
 }
@@ -141,8 +143,40 @@ static void test_an_earlier_format_gives_its_generation_to_every_broker(void **s
     step(&own, &others, OTHERS);
     load(&own, &others);
     assert_true(own.is_per_broker);
-    assert_int_equal(own_generation_for(&own, OTHERS), 41);
-    assert_int_equal(own_generation_for(&own, 1), 40);
+    assert_int_equal(own_generation_for(&own, WITNESS(OTHERS)), 41);
+    assert_int_equal(own_generation_for(&own, WITNESS(1)), 40);
+}
+
+static void test_each_directory_goes_on_from_the_generation_of_its_broker_id(void **state)
+{
+    (void)state;
+    const struct witness renewed = {OTHERS, {{0, 1}}};
+    struct own_generations own = {.is_per_broker = true};
+    struct generations others = {0};
+    step(&own, &others, OTHERS);
+    step(&own, &others, OTHERS);
+    own.is_per_directory = true;
+    own_generation_raise(&own, &renewed);
+    own_generation_raise(&own, &renewed);
+    assert_int_equal(own_generation_for(&own, WITNESS(OTHERS)), 2);
+    step(&own, &others, OTHERS);
+    load(&own, &others);
+    assert_int_equal(own_generation_for(&own, WITNESS(OTHERS)), 3);
+    assert_int_equal(own_generation_for(&own, &renewed), 4);
+}
+
+static void test_a_directory_without_a_generation_remembers_the_others(void **state)
+{
+    (void)state;
+    struct own_generations own = {0};
+    struct generations others = {0};
+    for (uint32_t id = 1; id <= OTHERS; id++) {
+        generations_note(&others, id, &directory_id, id);
+    }
+    store(&own, &others);
+    load(&own, &others);
+    assert_int_equal(own.highest, 0);
+    assert_int_equal(others.count, OTHERS);
 }
 
 static void test_no_torn_write_lowers_or_hides_a_generation(void **state)
@@ -165,8 +199,9 @@ static void test_no_torn_write_lowers_or_hides_a_generation(void **state)
             load(&found, &heard);
             assert_true(generations_find(&heard, OTHERS, &directory_id) >=
                         own.highest - 1 + OTHERS);
-            assert_in_range(own_generation_for(&found, OTHERS), own.highest - 1, found.highest);
-            assert_int_equal(own_generation_for(&found, 1), 0);
+            assert_in_range(own_generation_for(&found, WITNESS(OTHERS)), own.highest - 1,
+                            found.highest);
+            assert_int_equal(own_generation_for(&found, WITNESS(1)), 0);
             overwrite_sectors(lost, after->data);
         }
         step(&own, &others, 2); /* the next round tears the other places */
@@ -196,24 +231,30 @@ static struct cluster_metadata *metadata_of_one(void)
     return metadata;
 }
 
+static void check_freed_slots(bool is_per_directory)
+{
+    struct own_generations own = {.is_per_broker = true, .is_per_directory = is_per_directory};
+    struct cluster_metadata *metadata = metadata_of_one();
+    own_generation_raise(&own, WITNESS(1));
+    own_generations_make_room(&own, metadata);
+    assert_int_equal(own_generation_for(&own, WITNESS(2)), 0);
+    for (uint32_t id = 1; id <= OWN_GENERATIONS_MAX + 1; id++) {
+        own_generation_raise(&own, WITNESS(id));
+    }
+    assert_int_equal(own_generation_for(&own, WITNESS(OWN_GENERATIONS_MAX + 1)), 0);
+    own_generations_make_room(&own, metadata);
+    own_generation_raise(&own, WITNESS(OWN_GENERATIONS_MAX + 1));
+    assert_int_equal(own_generation_for(&own, WITNESS(1)), 2);
+    assert_int_equal(own_generation_for(&own, WITNESS(2)), 1);
+    assert_int_equal(own_generation_for(&own, WITNESS(OWN_GENERATIONS_MAX + 1)), 3);
+    cluster_metadata_free(metadata);
+}
+
 static void test_a_freed_slot_keeps_its_generation(void **state)
 {
     (void)state;
-    struct own_generations own = {.is_per_broker = true};
-    struct cluster_metadata *metadata = metadata_of_one();
-    own_generation_raise(&own, 1);
-    own_generations_make_room(&own, metadata);
-    assert_int_equal(own_generation_for(&own, 2), 0);
-    for (uint32_t id = 1; id <= OWN_GENERATIONS_MAX + 1; id++) {
-        own_generation_raise(&own, id);
-    }
-    assert_int_equal(own_generation_for(&own, OWN_GENERATIONS_MAX + 1), 0);
-    own_generations_make_room(&own, metadata);
-    own_generation_raise(&own, OWN_GENERATIONS_MAX + 1);
-    assert_int_equal(own_generation_for(&own, 1), 2);
-    assert_int_equal(own_generation_for(&own, 2), 1);
-    assert_int_equal(own_generation_for(&own, OWN_GENERATIONS_MAX + 1), 3);
-    cluster_metadata_free(metadata);
+    check_freed_slots(false);
+    check_freed_slots(true);
 }
 
 static void test_a_directory_is_remembered_until_the_table_is_tidied(void **state)
@@ -256,6 +297,8 @@ int main(void)
         in_directory(test_a_damaged_overflow_file_leaves_the_checkpoint),
         in_directory(test_a_new_checkpoint_voids_the_overflow_file),
         in_directory(test_an_earlier_format_gives_its_generation_to_every_broker),
+        in_directory(test_each_directory_goes_on_from_the_generation_of_its_broker_id),
+        in_directory(test_a_directory_without_a_generation_remembers_the_others),
         in_directory(test_no_torn_write_lowers_or_hides_a_generation),
         cmocka_unit_test(test_a_freed_slot_keeps_its_generation),
         cmocka_unit_test(test_a_directory_is_remembered_until_the_table_is_tidied),

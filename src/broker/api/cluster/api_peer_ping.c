@@ -14,6 +14,7 @@
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_mesh.h"
 #include "broker/reconcile/vote_watch.h"
+#include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/data_age.h"
 #include "wire/peer_ping.h"
@@ -38,20 +39,24 @@ static uint32_t window_bytes(const struct broker *broker)
 
 void api_peer_ping(struct request *request, struct peer_ping_request *body)
 {
-    (void)body;
+    struct witness caller = {request->peer_broker_id, body->directory_id};
+    const struct own_generations *generations = &request->shard->broker->own_generations;
+    if (body->heard_generation > (int64_t)own_generation_for(generations, &caller)) {
+        broker_abandon_outdated(
+            wire_string_from(cluster_directory_text(CLUSTER_DIRECTORY_OLD_COPY)));
+    }
     struct connection *connection = connection_of(request); /* NULL: that of another shard */
     if (connection != NULL && connection_peer(connection)->holds_id) {
         peer_shard_heard(connection); /* brokers without common groups send no frames */
     }
     if (connection != NULL && connection_peer(connection)->shard_id == 0) {
-        generation_keeper_pinged(request->shard, request->peer_broker_id);
+        generation_keeper_pinged(request->shard, &caller, body->generation);
     }
     struct peer_ping_response response;
     peer_ping_response_init(&response);
     response.disk_answers = atomic_load(&request->shard->broker->shards_with_hung_disk) == 0;
     response.replicas_without_vote = vote_watch_without(request->shard);
-    response.generation =
-        (int64_t)generation_to_announce(request->shard->broker, request->peer_broker_id);
+    response.generation = (int64_t)own_generation_to_announce(generations, &caller);
     struct time_range time = data_age_steady_time(request->shard);
     response.earliest_ms = time.earliest_ms;
     response.latest_ms = time.latest_ms;
