@@ -326,7 +326,7 @@ static void test_replicas_stay_while_bytes_vary_far_within_the_tolerance(void **
         prng_init(&prng, seed);
         for (uint32_t round = 0; round < 20; round++) {
             for (uint32_t i = 0; i < input.partition_count; i++) {
-                input.partitions[i].bytes = 1024 + (int64_t)prng_below(&prng, 16 << 10);
+                input.partitions[i].bytes = (int64_t)prng_below(&prng, 96 << 10);
             }
             if (round == 0) {
                 (void)settle(&input);
