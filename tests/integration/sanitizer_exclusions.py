@@ -17,6 +17,7 @@ EXCLUSIONS = {
 }
 # Beside other tests, TSan makes the turns of these brokers last over a second.
 ALONE_UNDER_TSAN = {
+    "test_amplified_records.py::test_a_batch_that_no_follower_would_take_is_refused",
     "test_disk_faults.py::test_a_producer_that_sends_far_ahead_keeps_its_order",
     "test_released.py::test_every_kind_of_content_is_there",
     "test_restore_targets.py::test_a_tiered_topic_that_is_larger_than_the_disk_comes_back",
