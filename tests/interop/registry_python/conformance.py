@@ -153,10 +153,12 @@ def exchange_nested_messages():
         tool("produce", topic, "--encoding", "hex", "-v", data.hex())
         expect_equal(tool("consume", topic, "--decode", "-e").strip(), text, topic)
         for file in ("ledger_written.proto", "ledger.proto"):
-            tool("schema", "register", f"{topic}-value", SCHEMAS / file)
-            tool("produce", topic, "--schema", f"{topic}-value", "--message", f"Ledger.{name}", "-v", text)
-            expect_equal(stored(topic)[:5] == data[:5], "written" in file, f"whether {file} shares the id")
-            expect_equal(ProtobufDeserializer(kind, None, client(1))(stored(topic), context), message, file)
+            registered = json.loads(tool("schema", "register", f"{topic}-value", SCHEMAS / file, "-o", "json"))
+            expect_equal(registered["version"], 1, f"the version of {file}")
+            for schema, shares_id in ((registered["id"], "written" in file), (f"{topic}-value", True)):
+                tool("produce", topic, "--schema", schema, "--message", f"Ledger.{name}", "-v", text)
+                expect_equal(stored(topic)[:5] == data[:5], shares_id, f"whether {schema} of {file} shares the id")
+                expect_equal(ProtobufDeserializer(kind, None, client(1))(stored(topic), context), message, file)
 
 
 def exchange_logical_types():
