@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from cluster import PATIENCE_SECONDS, Broker, wait_for
+from cluster import Broker, wait_for
 from levels import NEWEST, upgrade, wait_for_level
 from messages import Client
 from transactional import first_error
@@ -53,9 +53,8 @@ def test_two_of_three_disks_replaced_at_once(three):
     three.brokers[1].start()
     three.brokers[2].replace_disk()
     three.brokers[3].replace_disk()
-    # The broker logs once a minute, and its first line may precede the links to the others.
     wait_for(lambda: three.brokers[1].log_has("No majority for the controller group: these brokers have lost their votes "
-                                              "with their data: 2,3."), "a line that says why", seconds=60 + PATIENCE_SECONDS)
+                                              "with their data: 2,3."), "a line that says why")
 
     refused = recover(three, 2, "1,3", "--yes", check=False)
     assert refused.returncode == 1 and "run this where a broker still has its data" in refused.stderr

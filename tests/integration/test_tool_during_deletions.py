@@ -37,13 +37,6 @@ def delete(brokers, name):
     succeed(first_error(brokers.ask_port(brokers.ports[0], "delete_topics", 5, topic_names=[name], timeout_ms=20000)))
 
 
-def run(cluster, command):
-    """A busy machine can make a broker unfit, and an election of that broker must then fail. No other error may occur."""
-    result = cluster.tool(*command.split(), check=command != "topic elect")
-    if result.returncode != 0:
-        assert result.stderr and all("is not fit to lead" in line for line in result.stderr.splitlines()), result.stderr
-
-
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_command_skips_what_is_deleted_meanwhile(cluster, command):
     brokers, names = Brokers.of(cluster), [f"t{COMMANDS.index(command)}-{number}" for number in range(TOPICS)]
@@ -52,6 +45,6 @@ def test_a_command_skips_what_is_deleted_meanwhile(cluster, command):
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         deletions = [pool.submit(delete, brokers, name) for name in names]
         while not deletions[-1].done():
-            run(cluster, command)
+            cluster.tool(*command.split())
         for deletion in deletions:
             deletion.result()
