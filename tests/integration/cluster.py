@@ -276,15 +276,17 @@ class Cluster:
                     raise AssertionError(f"{error}{logs}") from error
         running = sum(broker.is_running() for broker in self.brokers.values())
         wait_for(lambda: self.live_count() >= running, f"{running} brokers live")
+        # After a slow start this verdict outlasts readiness by a ping, and moves leaders and readers.
+        wait_for(lambda: all(row.get("fitness") != "cut_off" for view in self.views() for row in view if row["live"]),
+                 "no live broker counts as cut off")
+
+    def views(self):
+        """Returns the list of brokers that each running broker reports."""
+        return [broker.status("/v1/cluster")["brokers"] for broker in self.brokers.values() if broker.is_running()]
 
     def live_count(self):
         """Returns the smallest number of live brokers that any running broker reports."""
-        counts = []
-        for broker in self.brokers.values():
-            if broker.is_running():
-                rows = broker.status("/v1/cluster")["brokers"]
-                counts.append(sum(row["live"] for row in rows))
-        return min(counts)
+        return min(sum(row["live"] for row in view) for view in self.views())
 
     def end(self):
         """Ends every broker. Fails if one had ended by itself or had logged a fault."""

@@ -197,6 +197,9 @@ def test_a_client_reads_from_the_replica_in_its_rack(make_cluster):
     with Client(leader.kafka_port) as client, Client(near.kafka_port) as follower:
         for _ in range(4):
             produce(client, "work")
+        # A majority acknowledges a record, so the near follower may still lack it.
+        wait_for(lambda: all(member["active"] and member["lag"] == 0
+                             for member in cluster.groups("work")[0][leader.number]["members"]), "no follower lags")
         for version in (11, 12):
             sent = told(fetch(client, places("work", {"partition": 0, "fetch_offset": 3}), version=version, **here))[0]
             assert sent["error_code"] == NONE and sent["records"] == b""
