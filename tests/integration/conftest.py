@@ -26,7 +26,7 @@ Cluster.shards = int(os.environ.get("FLOTILLA_TEST_SHARDS", "2"))
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "alone: has a tight bound on time or memory; tools/run_tests runs nothing beside it")
+    config.addinivalue_line("markers", "alone: needs an idle machine; tools/run_tests runs nothing beside it")
     config.addinivalue_line("markers", "real_disk: is about files, so its data never lies on tmpfs")
     config.addinivalue_line("markers", "slow: takes about 15 seconds or more; begins early, so that no run ends waiting for it")
     config.addinivalue_line("markers", "stalls(*tasks, reason): these tasks may hold a shard for long; see stalls.py")

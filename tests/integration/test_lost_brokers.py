@@ -47,6 +47,7 @@ def three(make_cluster):
 
 
 @pytest.mark.slow
+@pytest.mark.alone  # the links must be up before the first "No majority"; the next follows a minute later
 def test_two_of_three_disks_replaced_at_once(three):
     for broker in three.brokers.values():
         broker.kill()

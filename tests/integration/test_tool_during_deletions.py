@@ -37,7 +37,9 @@ def delete(brokers, name):
     succeed(first_error(brokers.ask_port(brokers.ports[0], "delete_topics", 5, topic_names=[name], timeout_ms=20000)))
 
 
-@pytest.mark.parametrize("command", COMMANDS)
+# On a busy machine a broker may count as slow, and ElectLeaders then refuses to make it a leader.
+@pytest.mark.parametrize("command", [pytest.param(command, marks=[pytest.mark.alone] if command == "topic elect" else [])
+                                     for command in COMMANDS])
 def test_a_command_skips_what_is_deleted_meanwhile(cluster, command):
     brokers, names = Brokers.of(cluster), [f"t{COMMANDS.index(command)}-{number}" for number in range(TOPICS)]
     for name in names:
