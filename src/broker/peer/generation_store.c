@@ -217,7 +217,7 @@ static void read_own(const struct buf *content, uint64_t highest, struct own_gen
 {
     atomic_store(&own->unlisted, highest);
     for (uint64_t i = 0; i < 2; i++) {
-        struct own_generations found;
+        struct own_generations found = {0};
         if (content->length_bytes >= own_position(i) + OWN_RECORD_BYTES &&
             decode_own(content->data + own_position(i), &found) && found.highest > own->highest) {
             own_generations_copy(own, &found);
