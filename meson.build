@@ -31,6 +31,8 @@ program_link_arguments = compiler.get_supported_link_arguments('-Wl,-z,nodlopen'
 if compiler.get_id() == 'clang' and get_option('b_sanitize').contains('address')
   # gcc defines this by itself.  The simulation needs it to poison freed memory and to announce its fibers.
   add_project_arguments('-D__SANITIZE_ADDRESS__', language: languages)
+  # Zeros would hide the read of an uninitialized variable.  The pattern is no valid bool, pointer or length.
+  add_project_arguments('-ftrivial-auto-var-init=pattern', language: languages)
 endif
 if get_option('branch_coverage')
   # A program writes its counters only if LLVM_PROFILE_FILE names a file.
