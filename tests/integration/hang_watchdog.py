@@ -28,8 +28,9 @@ class Watchdog:
     def pytest_runtest_logfinish(self):
         os.write(self.pipe, b"\n")  # a worker may wait for its next test as long as the others need
 
-    def pytest_unconfigure(self):
-        os.write(self.pipe, b"the exit of pytest\n")
+    def pytest_unconfigure(self, config):
+        if not hasattr(config, "workerinput"):  # a worker stays until the last one is done; pytest-xdist then ends it
+            os.write(self.pipe, b"the exit of pytest\n")
 
 
 def descendants_of(pid):
