@@ -177,6 +177,7 @@ static void follow_change(struct broker_shard *state, const struct cluster_chang
 static void follow_all(struct broker_shard *state)
 {
     peer_links_update(state->links);
+    leader_table_remove_deleted(state->leaders, state->metadata);
     configure_all(state);
     producer_ids_follow_skip(state); /* a snapshot does not tell whether it contains one */
     state->topic_deletions++;

@@ -300,7 +300,8 @@ size_t cluster_topic_count(const struct cluster_metadata *metadata)
 
 bool cluster_group_is_deleted(const struct cluster_metadata *metadata, uint64_t raft_group_id)
 {
-    return raft_group_id < cluster_next_group_id(metadata) &&
+    return raft_group_id != CLUSTER_CONTROLLER_GROUP_ID &&
+           raft_group_id < cluster_next_group_id(metadata) &&
            map_get(&metadata->groups, raft_group_id) == NULL;
 }
 

@@ -42,6 +42,10 @@ void leader_feed_take(struct broker_shard *shard, const struct leader_news *news
     if (is_new) {
         shard->hooks->leader_changed(shard, news->raft_group_id, news->leader);
     }
+    /* News may arrive after the topic's deletion, and nothing would remove the entry later. */
+    if (cluster_group_is_deleted(shard->metadata, news->raft_group_id)) {
+        leader_table_remove(shard->leaders, news->raft_group_id);
+    }
 }
 
 static void add(struct leader_feed *feed, const struct leader_news *news)

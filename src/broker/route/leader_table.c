@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/memory.h"
+#include "cluster/cluster.h"
 
 #include <string.h>
 
@@ -15,6 +16,7 @@ struct leader_table {
 };
 
 struct leader_entry {
+    uint64_t raft_group_id;
     uint64_t term;   /* the newest term that had a leader */
     uint32_t leader; /* 0: a replica here has lost it, or it has denied leading */
     uint32_t last;   /* the leader of that term */
@@ -72,6 +74,7 @@ bool leader_table_put(struct leader_table *table, uint64_t raft_group_id, uint32
     bool is_new = entry == NULL;
     if (is_new) {
         entry = memory_allocate_zeroed(sizeof *entry);
+        entry->raft_group_id = raft_group_id;
         map_put(&table->groups, raft_group_id, entry);
     } else if (term < entry->term) {
         return false;
@@ -122,4 +125,21 @@ struct leader_in_sync leader_table_in_sync(const struct leader_table *table, uin
 void leader_table_remove(struct leader_table *table, uint64_t raft_group_id)
 {
     free_entry(map_take(&table->groups, raft_group_id));
+}
+
+void leader_table_remove_deleted(struct leader_table *table,
+                                 const struct cluster_metadata *metadata)
+{
+    struct map before = table->groups;
+    struct leader_entry *entry = NULL;
+    size_t position = 0;
+    map_init(&table->groups);
+    while ((entry = map_next(&before, &position)) != NULL) {
+        if (cluster_group_is_deleted(metadata, entry->raft_group_id)) {
+            free_entry(entry);
+        } else {
+            map_put(&table->groups, entry->raft_group_id, entry);
+        }
+    }
+    map_free(&before);
 }

@@ -23,6 +23,7 @@
 #include <stdint.h>
 
 struct broker_shard;
+struct cluster_metadata;
 struct leader_table;
 
 /* The voters that have caught up with the leader, and the leader; ascending ids. */
@@ -53,6 +54,9 @@ bool leader_table_put_in_sync(struct leader_table *table, uint64_t raft_group_id
 struct leader_in_sync leader_table_in_sync(const struct leader_table *table,
                                            uint64_t raft_group_id);
 void leader_table_remove(struct leader_table *table, uint64_t raft_group_id);
+/* Removes the partitions of all deleted topics, after a snapshot of the metadata. */
+void leader_table_remove_deleted(struct leader_table *table,
+                                 const struct cluster_metadata *metadata);
 
 /* Takes a change of leader that a replica of this shard has noticed.  Updates this copy and those
  * of the other shards, and tells the other brokers when this broker is the new leader. */

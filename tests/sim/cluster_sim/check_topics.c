@@ -6,6 +6,7 @@
  * - lost-topic: a topic whose creation was acknowledged, and that nobody deletes, is in every copy
  *   of the metadata when the cluster is at rest.
  * - resurrection: a topic whose deletion was acknowledged is in no copy of the metadata then.
+ * - leader-leak: no shard's leader table has a partition of a deleted topic then.
  */
 #include "cluster_sim/check.h"
 #include "cluster_sim/cluster_sim.h"
@@ -14,7 +15,10 @@
 #include "base/map.h"
 #include "base/memory.h"
 #include "broker/broker.h"
+#include "broker/route/leader_table.h"
 #include "cluster/cluster.h"
+
+#define CHECKED_GROUP_IDS 4096 /* a recovery skips too many ids to try them all */
 
 struct check_leaders {
     struct history *history;
@@ -72,12 +76,25 @@ static void check_copy(struct cluster_sim *sim, uint32_t host,
     }
 }
 
+static void check_leader_table(struct cluster_sim *sim, const struct broker_shard *shard)
+{
+    for (uint64_t i = 0; i < CHECKED_GROUP_IDS; i++) {
+        uint64_t id = CLUSTER_FIRST_PARTITION_GROUP_ID + i;
+        if (cluster_group_is_deleted(shard->metadata, id) &&
+            leader_table_get(shard->leaders, id, &(uint32_t){0}, &(uint64_t){0})) {
+            sim_world_fail(sim->world, "leader-leak: broker %u keeps the deleted group %lu",
+                           shard->broker_id, (unsigned long)id);
+        }
+    }
+}
+
 void check_topics_at_rest(struct cluster_sim *sim)
 {
     for (uint32_t host = 1; host <= sim->swarm.brokers; host++) {
         struct broker *broker = sim_host_broker(sim->hosts[host]);
         for (uint32_t i = 0; broker != NULL && i < broker_shard_count(broker); i++) {
             check_copy(sim, host, broker_shard_at(broker, i)->metadata);
+            check_leader_table(sim, broker_shard_at(broker, i));
         }
     }
 }
