@@ -8,7 +8,8 @@ from disk import Disk
 PARTITIONS = 80
 SYNC_MS = 1600
 FLUSH_SECONDS = PARTITIONS * SYNC_MS / 1000 / 16  # the broker syncs 16 files at a time
-MESSAGE = b"x" * 40_000  # too large for the write-ahead stream, so each file is synced
+MESSAGE = b"x" * 40_000
+WAL_THRESHOLD_BYTES = 32768  # below a message, so each file is synced; a broker would raise its own threshold on a busy disk
 HUNG_SECONDS = 6  # seconds without an answer after which a disk counts as hung
 
 
@@ -22,7 +23,7 @@ def produce_to_each(cluster):
 
 
 def test_a_long_flush_of_many_files_does_not_count_as_a_hung_disk(make_cluster):
-    cluster = make_cluster(size=1, shards=1)
+    cluster = make_cluster(size=1, shards=1, wal_threshold_bytes=WAL_THRESHOLD_BYTES)
     broker = cluster.brokers[1]
     disk = Disk(broker)
     cluster.start()
