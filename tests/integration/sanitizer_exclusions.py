@@ -22,11 +22,13 @@ ALONE_UNDER_TSAN = {
     "test_released.py::test_every_kind_of_content_is_there",
     "test_restore_targets.py::test_a_tiered_topic_that_is_larger_than_the_disk_comes_back",
 }
+# When several of these clusters start at once, TSan makes their TLS handshakes outlast the timeout of the founding.
+FIXTURES_ALONE_UNDER_TSAN = {"five"}
 
 
 def pytest_itemcollected(item):
     name = f"{item.path.name}::{item.originalname}"
-    if SANITIZER == "thread" and name in ALONE_UNDER_TSAN:
+    if SANITIZER == "thread" and (name in ALONE_UNDER_TSAN or FIXTURES_ALONE_UNDER_TSAN.intersection(item.fixturenames)):
         item.add_marker(pytest.mark.alone)
     sanitizers, reason = EXCLUSIONS.get(name, ((), ""))
     if set(sanitizers) & set(SANITIZER.split(",")):
