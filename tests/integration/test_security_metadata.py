@@ -342,6 +342,24 @@ def test_a_deleted_first_admin_stays_away_and_a_new_name_lets_the_operator_in(ma
         assert list(users(rescue, None)) == ["rescue"]
 
 
+def test_the_steps_against_a_lockout_leave_a_super_user_before_the_last_restart(make_cluster):
+    cluster = secure(make_cluster(size=1, authorization="true")).start()
+    broker = cluster.brokers[1]
+    with log_in(broker) as admin:
+        admin.set_password(ADMIN, "forgotten")
+    cluster.extra.update(first_admin="rescue", super_users=f'["User:{ADMIN}"]')
+    cluster.kill_and_restart()
+    with log_in(broker, "rescue") as rescue:
+        rescue.set_password(ADMIN, "remembered")
+        rescue.delete_user("rescue")
+    with log_in(broker, ADMIN, "remembered") as admin:
+        assert list(users(admin, None)) == [ADMIN]
+
+    cluster.extra["first_admin"] = ADMIN
+    cluster.kill_and_restart()
+    assert accepts(broker, ADMIN, "remembered") and not accepts(broker) and not accepts(broker, "rescue")
+
+
 def test_an_open_cluster_gets_its_first_admin_before_the_first_login(make_cluster):
     cluster = make_cluster(size=1).start()
     broker = cluster.brokers[1]
