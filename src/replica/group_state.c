@@ -118,6 +118,11 @@ bool replica_group_vote_is_durable(const struct replica_group *group)
            raft_membership_has_voter(&group->membership, group->manager->options.broker_id);
 }
 
+bool replica_group_awaits_refill(const struct replica_group *group)
+{
+    return group->is_joining && !group->is_in_doubt;
+}
+
 bool replica_group_knows_leader(const struct replica_group *group)
 {
     return raft_leader(group->raft) != 0;

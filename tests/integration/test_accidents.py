@@ -153,13 +153,13 @@ def start_late(cluster):
     first.start()
 
 
-def wait_until_whole(cluster):
-    """Follows the advice of a refused broker 2."""
+def wait_until_whole(cluster, may_ask=False):
+    """With may_ask, follows the advice of a refused broker 2."""
     second = cluster.brokers[2]
 
     def is_ready():
         if not second.is_running():
-            assert ADVICE.search(second.log()), second.log()[-3000:]
+            assert may_ask and ADVICE.search(second.log()), second.log()[-3000:]
             (second.directory / "meta").unlink()
             second.log_path.write_text("")
             second.start()
@@ -198,7 +198,7 @@ def test_no_accident_with_one_broker_loses_a_record(make_cluster, accident, end)
             copy(place, broker.directory)
         ACCIDENTS[accident](second.directory / path, older / path)
         start_late(cluster)
-        wait_until_whole(cluster)
+        wait_until_whole(cluster, may_ask=str(path) in (".", "groups") or (accident, str(path)) == ("older", "commit-checkpoint"))
         for broker in cluster.brokers.values():
             broker.kill()
 
@@ -274,7 +274,23 @@ def test_a_snapshot_of_a_running_broker_is_refused(make_cluster):
     copy(older, second.directory)
     start_late(cluster)
     assert_refused(second)
-    wait_until_whole(cluster)
+    wait_until_whole(cluster, may_ask=True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["meta", "commit-checkpoint"])
+def test_a_file_from_an_earlier_start_and_generation_loses_no_record(make_cluster, name):
+    cluster = make_cluster(**KEYS)
+    second = cluster.brokers[2]
+    write_early(cluster)
+    older = copy_before_witness(second, cluster.brokers[3])
+    second.kill()
+    second.start()
+    cluster.wait_until_ready()
+    write_late(cluster)
+    put_back(second.directory / name, older / name)
+    start_late(cluster)
+    wait_until_whole(cluster, may_ask=True)
 
 
 @pytest.mark.slow
@@ -397,7 +413,7 @@ def test_an_original_that_its_copy_has_overtaken_returns_without_meta(make_clust
     assert_refused(second)
     first.start()
     third.start()
-    wait_until_whole(cluster)
+    wait_until_whole(cluster, may_ask=True)
 
 
 @pytest.mark.slow
@@ -499,12 +515,16 @@ def test_a_broker_waits_for_its_unmounted_groups(make_cluster):
 def test_an_only_replica_in_doubt_goes_on(make_cluster):
     cluster = make_cluster(**KEYS).start()
     second = cluster.brokers[2]
-    create_on(second, [0])
+    create_on(second, range(50))
     write(cluster, [0])
+    for _ in range(3):
+        cluster.wait_until_ready()
+        assert second.stop() == 0
+        remove(second.directory / "meta")
+        second.start()
+        assert wait_for(lambda: reachable(lambda: stored_numbers(second)), "the records") == [[0]]
     assert second.stop() == 0
-    remove(second.directory / "meta")
-    second.start()
-    assert wait_for(lambda: reachable(lambda: stored_numbers(second)), "the records") == [[0]]
+    assert not second.log_has("the data is lost")
 
 
 def test_a_copy_from_before_a_reassignment_does_not_lead_alone(make_cluster):

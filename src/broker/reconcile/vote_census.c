@@ -58,7 +58,7 @@ static enum vote_state state_of(const struct broker_shard *shard, uint64_t raft_
 
 /* Returns the state of a partition's only replica.  Such a replica counts as closed only while it
  * is being opened.  Waiting does not help a replica that is damaged or may not be opened, and other
- * log lines report it.
+ * log lines report it.  Only an open log shows a loss: after `meta` was removed, the data is there.
  */
 static enum vote_state state_alone(const struct broker_shard *shard, uint64_t raft_group_id,
                                    enum vote_state state)
@@ -67,7 +67,11 @@ static enum vote_state state_alone(const struct broker_shard *shard, uint64_t ra
         const char *text = replica_group_state_text(shard->replicas, raft_group_id);
         return strcmp(text, "starting") == 0 ? IS_CLOSED : VOTES;
     }
-    return state == IS_FILLING ? IS_LOST : state;
+    if (state == IS_FILLING) {
+        const struct replica_group *group = replica_group_find(shard->replicas, raft_group_id);
+        return group != NULL && replica_group_awaits_refill(group) ? IS_LOST : VOTES;
+    }
+    return state;
 }
 
 bool vote_census_awaits_move(const struct cluster_partition *partition, uint32_t position,
