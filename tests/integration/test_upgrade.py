@@ -387,18 +387,19 @@ def greet(make_cluster):
     cluster = make_cluster(size=2, tls=False)
     broker = cluster.brokers[1]
 
-    def answer(versions, feature=FEATURE, level=1):
+    def answer(versions, feature=FEATURE, level=1, generation=-1, meanwhile=lambda: None):
         connection, _ = listener.accept()
         connection.settimeout(PATIENCE_SECONDS)
         hello = {"cluster_id": (broker.directory / "meta").read_bytes()[8:24], "broker_id": 2, "shard_count": 1}
-        profile = {"features": [{"name": feature, "level_min": 1, "level_max": 9, "level": level}], "requests": [
+        profile = {"generation": generation, "features": [{"name": feature, "level_min": 1, "level_max": 9, "level": level}], "requests": [
             {"type": kind, "version_min": lowest, "version_max": 9} for kind, lowest in versions.items()]}
         with connection, connection.makefile("rb") as stream:
             try:
                 next_type(stream)
+                meanwhile()
                 connection.sendall(frame(bytes(4) +
                                          write_struct(section(schema("peer_hello"), "response"), hello, 0, False) +
-                                         write_struct(section(schema("broker_profile"), "record"), profile, 0, True)))
+                                         write_struct(section(schema("broker_profile"), "record"), profile, 1, True)))
                 return next_type(stream)
             except ConnectionError:
                 return None
@@ -415,6 +416,23 @@ def test_a_broker_ends_when_the_cluster_is_beyond_its_build(greet, feature, leve
     answer({RAFT_FRAME: 0, PEER_PING: 0}, feature, level)
     assert broker.ended() == GAVE_UP
     broker.wait_for_log(f"the cluster is at {feature} {level}, which this build does not support")
+
+
+def test_a_ping_that_overtakes_the_answer_to_a_hello_shows_no_older_copy(greet):
+    broker, answer = greet
+    versions, told = {RAFT_FRAME: 0, PEER_PING: 0, FIND_FOUNDERS: 0}, []
+
+    def ping():
+        told.append(len(told) + 2)
+        peer.ask("peer_ping", 5, generation=told[-1])
+
+    broker.wait_for_log("listens")
+    with Client(broker.peer_port) as peer:
+        peer.ask("peer_hello", 0, cluster_id=(broker.directory / "meta").read_bytes()[8:24], broker_id=2, shard_count=1)
+        for _ in range(3):
+            wait_for(lambda: answer(versions, generation=len(told) + 1, meanwhile=ping) == FIND_FOUNDERS, "a served request")
+        assert not broker.log_has("out of date")
+        wait_for(lambda: answer(versions, generation=1) != FIND_FOUNDERS and broker.log_has("out of date"), "a refused copy")
 
 
 def test_a_broker_sends_only_versions_that_the_other_one_serves(greet):

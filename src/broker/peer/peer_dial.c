@@ -96,6 +96,7 @@ static void on_open(struct io_stream *stream)
     io_timer_start(dial->shard->loop, &dial->timer,
                    io_now_ns(dial->shard->loop) + dial->connect_ms * 1000000ull);
     dial->greeted_ns = io_clock_ns(dial->shard->loop);
+    dial->heard_at_hello = generations_latest(&dial->shard->generations, dial->broker_id);
     say_hello(dial);
 }
 
@@ -181,6 +182,16 @@ static void send_last_ping(struct peer_dial *dial, const struct peer_profile *pr
     io_stream_close_after_sending(dial->stream);
 }
 
+/* Pings on other connections may have overtaken a late answer to the hello. */
+static uint64_t known_at_hello(const struct peer_dial *dial)
+{
+    const struct generation *heard = &dial->heard_at_hello;
+    if (heard->number == 0 || uuid_equal(&heard->directory_id, &dial->directory_id)) {
+        return heard->number;
+    }
+    return generations_find(&dial->shard->generations, dial->broker_id, &dial->directory_id);
+}
+
 /* Ends this process when the other broker has heard of a later generation of its data directory.
  * Returns false when the other broker's directory is the older copy. */
 static bool check_generations(struct peer_dial *dial, const struct peer_profile *profile)
@@ -192,7 +203,7 @@ static bool check_generations(struct peer_dial *dial, const struct peer_profile 
         broker_abandon_outdated(
             wire_string_from(cluster_directory_text(CLUSTER_DIRECTORY_OLD_COPY)));
     }
-    uint64_t known = generations_find(&shard->generations, dial->broker_id, &dial->directory_id);
+    uint64_t known = known_at_hello(dial);
     if (profile->generation >= 0 && (uint64_t)profile->generation < known) {
         send_last_ping(dial, profile, known);
         fail(dial, "its data directory is out of date");

@@ -14,6 +14,7 @@
 
 #include "base/uuid.h"
 #include "broker/peer/peer_profile.h"
+#include "broker/state/generations.h"
 #include "cluster/cluster.h"
 #include "io/stream.h"
 
@@ -55,6 +56,7 @@ struct peer_dial {
     uint16_t port;
     uint32_t connect_ms;
     uint64_t greeted_ns;
+    struct generation heard_at_hello;
     bool asks_for_founders;                  /* the owner sets this: PEER_ORIGIN_UNDECIDED passes */
     enum peer_origin_verdict origin_verdict; /* of the last attempt */
     /* Known from READY on. */

@@ -26,6 +26,16 @@ uint64_t generations_find(const struct generations *generations, uint32_t broker
     return at < generations->count ? generations->items[at].number : 0;
 }
 
+struct generation generations_latest(const struct generations *generations, uint32_t broker_id)
+{
+    for (uint32_t i = 0; i < generations->count; i++) {
+        if (generations->items[i].broker_id == broker_id) {
+            return generations->items[i];
+        }
+    }
+    return (struct generation){0};
+}
+
 void generations_note(struct generations *generations, uint32_t broker_id,
                       const struct uuid *directory_id, uint64_t number)
 {

@@ -31,6 +31,8 @@ struct generations {
 /* Returns 0 when nothing is known about this directory. */
 uint64_t generations_find(const struct generations *generations, uint32_t broker_id,
                           const struct uuid *directory_id);
+/* Returns the latest news of any directory of this broker, or all zeros. */
+struct generation generations_latest(const struct generations *generations, uint32_t broker_id);
 /* Keeps the higher number.  A full table forgets the directory that was silent longest. */
 void generations_note(struct generations *generations, uint32_t broker_id,
                       const struct uuid *directory_id, uint64_t number);
