@@ -14,8 +14,9 @@
 bool replica_group_is_voter(const struct replica_group *group);
 /* Returns false while a power cut could undo the promotion of this voter. */
 bool replica_group_vote_is_durable(const struct replica_group *group);
-/* Returns true when this replica began without its log, and has not joined yet. */
-bool replica_group_awaits_refill(const struct replica_group *group);
+/* Returns true when this replica gets its vote only from a leader: it began without its log, or it
+ * is in doubt and its log names other voters. */
+bool replica_group_needs_readmission(const struct replica_group *group);
 bool replica_group_knows_leader(const struct replica_group *group);
 /* Returns the id of the next group that has run here before this start, but whose directory was not
  * found; 0 at the end.  Begin with position 0. */

@@ -527,6 +527,21 @@ def test_an_only_replica_in_doubt_goes_on(make_cluster):
     assert not second.log_has("the data is lost")
 
 
+def test_a_copy_from_before_the_other_replicas_left_is_reported_as_lost(make_cluster):
+    cluster = make_cluster(**KEYS).start()
+    second, older = cluster.brokers[2], cluster.directory / "older"
+    cluster.create_topic("t")
+    write(cluster, [0])
+    wait_for(lambda: cluster.replicas_agree("t"), "the record on all replicas")
+    copy_while_running(second, older)
+    cluster.tool("topic", "reassign", "t", "--replicas", "2", "--wait")
+    second.kill()
+    copy(older, second.directory)
+    remove(second.directory / "meta")
+    second.start()
+    second.wait_for_log("had the only replica of t-0")
+
+
 def test_a_copy_from_before_a_reassignment_does_not_lead_alone(make_cluster):
     cluster = make_cluster(**KEYS).start()
     first, second, third = cluster.brokers.values()

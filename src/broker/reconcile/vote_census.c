@@ -58,7 +58,7 @@ static enum vote_state state_of(const struct broker_shard *shard, uint64_t raft_
 
 /* Returns the state of a partition's only replica.  Such a replica counts as closed only while it
  * is being opened.  Waiting does not help a replica that is damaged or may not be opened, and other
- * log lines report it.  Only an open log shows a loss: after `meta` was removed, the data is there.
+ * log lines report it.  Only an open log shows a loss: a replica in doubt may go on by itself.
  */
 static enum vote_state state_alone(const struct broker_shard *shard, uint64_t raft_group_id,
                                    enum vote_state state)
@@ -69,7 +69,7 @@ static enum vote_state state_alone(const struct broker_shard *shard, uint64_t ra
     }
     if (state == IS_FILLING) {
         const struct replica_group *group = replica_group_find(shard->replicas, raft_group_id);
-        return group != NULL && replica_group_awaits_refill(group) ? IS_LOST : VOTES;
+        return group != NULL && replica_group_needs_readmission(group) ? IS_LOST : VOTES;
     }
     return state;
 }

@@ -39,7 +39,7 @@ struct vote_census {
     /* The first partition among all these; topic "": none. */
     char topic[CLUSTER_TOPIC_NAME_BYTES_MAX + 1];
     uint32_t partition;
-    /* Replicas that started empty while no other broker has one: waiting does not help. */
+    /* Replicas that need a leader while no other broker has one: waiting does not help. */
     uint32_t lost;
     char lost_topic[CLUSTER_TOPIC_NAME_BYTES_MAX + 1]; /* the first partition; "": none */
     uint32_t lost_partition;
