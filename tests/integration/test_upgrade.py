@@ -418,7 +418,8 @@ def test_a_broker_ends_when_the_cluster_is_beyond_its_build(greet, feature, leve
     broker.wait_for_log(f"the cluster is at {feature} {level}, which this build does not support")
 
 
-def test_a_ping_that_overtakes_the_answer_to_a_hello_shows_no_older_copy(greet):
+@pytest.mark.parametrize("is_new_directory", [False, True])
+def test_a_ping_that_overtakes_the_answer_to_a_hello_shows_no_older_copy(greet, is_new_directory):
     broker, answer = greet
     versions, told = {RAFT_FRAME: 0, PEER_PING: 0, FIND_FOUNDERS: 0}, []
 
@@ -429,7 +430,10 @@ def test_a_ping_that_overtakes_the_answer_to_a_hello_shows_no_older_copy(greet):
     broker.wait_for_log("listens")
     with Client(broker.peer_port) as peer:
         peer.ask("peer_hello", 0, cluster_id=(broker.directory / "meta").read_bytes()[8:24], broker_id=2, shard_count=1)
-        for _ in range(3):
+        for number in range(1, 4):
+            if is_new_directory:
+                peer.ask("peer_ping", 5, generation=number, directory_id=b"the earlier disk")
+                answer(versions)  # this hello may be older than the ping
             wait_for(lambda: answer(versions, generation=len(told) + 1, meanwhile=ping) == FIND_FOUNDERS, "a served request")
         assert not broker.log_has("out of date")
         wait_for(lambda: answer(versions, generation=1) != FIND_FOUNDERS and broker.log_has("out of date"), "a refused copy")

@@ -182,14 +182,18 @@ static void send_last_ping(struct peer_dial *dial, const struct peer_profile *pr
     io_stream_close_after_sending(dial->stream);
 }
 
-/* Pings on other connections may have overtaken a late answer to the hello. */
+/* Pings on other connections may have overtaken a late answer to the hello.  They may also have
+ * brought the first news of a new directory. */
 static uint64_t known_at_hello(const struct peer_dial *dial)
 {
-    const struct generation *heard = &dial->heard_at_hello;
-    if (heard->number == 0 || uuid_equal(&heard->directory_id, &dial->directory_id)) {
-        return heard->number;
+    const struct generations *known = &dial->shard->generations;
+    if (uuid_equal(&dial->heard_at_hello.directory_id, &dial->directory_id)) {
+        return dial->heard_at_hello.number;
     }
-    return generations_find(&dial->shard->generations, dial->broker_id, &dial->directory_id);
+    struct generation latest = generations_latest(known, dial->broker_id);
+    return uuid_equal(&latest.directory_id, &dial->directory_id)
+               ? 0
+               : generations_find(known, dial->broker_id, &dial->directory_id);
 }
 
 /* Ends this process when the other broker has heard of a later generation of its data directory.
