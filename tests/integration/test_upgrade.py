@@ -1,4 +1,5 @@
 """Tests feature levels, and clusters that mix this build with earlier releases."""
+import contextlib
 import json
 import socket
 import struct
@@ -384,15 +385,15 @@ def next_type(stream):
 def greet(make_cluster):
     """Starts broker 1, and returns a function that answers its next hello as broker 2 with a given profile.  The
     function returns the type of the request that follows."""
-    cluster = make_cluster(size=2, tls=False)
+    cluster = make_cluster(size=2, tls=False, shards=1)
     broker = cluster.brokers[1]
 
-    def answer(versions, feature=FEATURE, level=1, generation=-1, meanwhile=lambda: None):
+    def answer(versions, feature=FEATURE, level=1, generation=-1, highest=9, meanwhile=lambda: None):
         connection, _ = listener.accept()
         connection.settimeout(PATIENCE_SECONDS)
         hello = {"cluster_id": (broker.directory / "meta").read_bytes()[8:24], "broker_id": 2, "shard_count": 1}
         profile = {"generation": generation, "features": [{"name": feature, "level_min": 1, "level_max": 9, "level": level}], "requests": [
-            {"type": kind, "version_min": lowest, "version_max": 9} for kind, lowest in versions.items()]}
+            {"type": kind, "version_min": lowest, "version_max": highest} for kind, lowest in versions.items()]}
         with connection, connection.makefile("rb") as stream:
             try:
                 next_type(stream)
@@ -418,25 +419,46 @@ def test_a_broker_ends_when_the_cluster_is_beyond_its_build(greet, feature, leve
     broker.wait_for_log(f"the cluster is at {feature} {level}, which this build does not support")
 
 
-@pytest.mark.parametrize("is_new_directory", [False, True])
-def test_a_ping_that_overtakes_the_answer_to_a_hello_shows_no_older_copy(greet, is_new_directory):
+@contextlib.contextmanager
+def overtaken_hello(greet, before, meanwhile, generation):
+    """Pings broker 1 before its hello and again before the answer, which comes from directory A.  The ping B5 tells
+    generation 5 of directory B.  Yields whether broker 1 took the answer, and a function that gives another one."""
     broker, answer = greet
-    versions, told = {RAFT_FRAME: 0, PEER_PING: 0, FIND_FOUNDERS: 0}, []
+    versions = {RAFT_FRAME: 0, PEER_PING: 0, FIND_FOUNDERS: 0}
 
-    def ping():
-        told.append(len(told) + 2)
-        peer.ask("peer_ping", 5, generation=told[-1])
+    def send(pings):
+        for ping in pings.split():
+            other = {"directory_id": b"the earlier disk"} if ping[0] == "B" else {}
+            peer.ask("peer_ping", 5, generation=int(ping[1:]), **other)
+
+    def is_taken(generation, pings=""):
+        # Below version 5 of PeerPing a refusal has no last ping.
+        return answer(versions, highest=4, generation=generation, meanwhile=lambda: send(pings)) is not None
 
     broker.wait_for_log("listens")
     with Client(broker.peer_port) as peer:
         peer.ask("peer_hello", 0, cluster_id=(broker.directory / "meta").read_bytes()[8:24], broker_id=2, shard_count=1)
-        for number in range(1, 4):
-            if is_new_directory:
-                peer.ask("peer_ping", 5, generation=number, directory_id=b"the earlier disk")
-                answer(versions)  # this hello may be older than the ping
-            wait_for(lambda: answer(versions, generation=len(told) + 1, meanwhile=ping) == FIND_FOUNDERS, "a served request")
-        assert not broker.log_has("out of date")
-        wait_for(lambda: answer(versions, generation=1) != FIND_FOUNDERS and broker.log_has("out of date"), "a refused copy")
+        send(before)
+        dials = {PEER_PING, FIND_FOUNDERS}  # by their first request; the hello of each may be older than the pings
+        wait_for(lambda: dials.discard(answer(versions)) or not dials, "a hello of each dial")
+        yield is_taken(generation, meanwhile), is_taken
+
+
+@pytest.mark.parametrize("meanwhile", ["", "A9", "B6", "A9 B6", "B6 A9"])
+@pytest.mark.parametrize("before", ["", "A5", "B5", "A5 B5", "B5 A5"])
+def test_a_ping_that_overtakes_the_answer_to_a_hello_shows_no_older_copy(greet, before, meanwhile):
+    with overtaken_hello(greet, before, meanwhile, generation=5) as (_, is_taken):
+        wait_for(lambda: is_taken(9), "a served request")
+    assert not greet[0].log_has("out of date")
+
+
+@pytest.mark.parametrize("meanwhile", ["", "A9", "B6", "A9 B6", "B6 A9"])
+@pytest.mark.parametrize("before", ["A5", "A5 B5", "B5 A5"])
+def test_a_ping_that_overtakes_the_answer_to_a_hello_hides_no_older_copy(greet, before, meanwhile):
+    with overtaken_hello(greet, before, meanwhile, generation=4) as (was_taken, is_taken):
+        assert not was_taken
+        assert not any(is_taken(4) for _ in range(3))
+        greet[0].wait_for_log("out of date")
 
 
 def test_a_broker_sends_only_versions_that_the_other_one_serves(greet):

@@ -182,22 +182,25 @@ static void send_last_ping(struct peer_dial *dial, const struct peer_profile *pr
     io_stream_close_after_sending(dial->stream);
 }
 
-/* Pings on other connections may have overtaken a late answer to the hello.  They may also have
- * brought the first news of a new directory. */
-static uint64_t known_at_hello(const struct peer_dial *dial)
+/* Finds the generation of the answering directory that this broker knew at the hello.  Pings on
+ * other connections may have overtaken a late answer.  Returns false when they may have raised the
+ * result. */
+static bool known_at_hello(const struct peer_dial *dial, uint64_t *number)
 {
-    const struct generations *known = &dial->shard->generations;
-    if (uuid_equal(&dial->heard_at_hello.directory_id, &dial->directory_id)) {
-        return dial->heard_at_hello.number;
+    const struct generation *heard = &dial->heard_at_hello;
+    if (heard->number == 0 || uuid_equal(&heard->directory_id, &dial->directory_id)) {
+        *number = heard->number;
+        return true;
     }
+    const struct generations *known = &dial->shard->generations;
     struct generation latest = generations_latest(known, dial->broker_id);
-    return uuid_equal(&latest.directory_id, &dial->directory_id)
-               ? 0
-               : generations_find(known, dial->broker_id, &dial->directory_id);
+    *number = generations_find(known, dial->broker_id, &dial->directory_id);
+    return latest.number == heard->number && uuid_equal(&latest.directory_id, &heard->directory_id);
 }
 
 /* Ends this process when the other broker has heard of a later generation of its data directory.
- * Returns false when the other broker's directory is the older copy. */
+ * Returns false when the other broker's directory is the older copy, or when only another hello
+ * can tell. */
 static bool check_generations(struct peer_dial *dial, const struct peer_profile *profile)
 {
     const struct broker_shard *shard = dial->shard;
@@ -207,13 +210,18 @@ static bool check_generations(struct peer_dial *dial, const struct peer_profile 
         broker_abandon_outdated(
             wire_string_from(cluster_directory_text(CLUSTER_DIRECTORY_OLD_COPY)));
     }
-    uint64_t known = known_at_hello(dial);
-    if (profile->generation >= 0 && (uint64_t)profile->generation < known) {
-        send_last_ping(dial, profile, known);
-        fail(dial, "its data directory is out of date");
+    uint64_t known = 0;
+    bool is_exact = known_at_hello(dial, &known);
+    if (profile->generation < 0 || (uint64_t)profile->generation >= known) {
+        return true;
+    }
+    if (!is_exact) {
+        peer_dial_give_up(dial, "a ping has overtaken its answer to PeerHello", false);
         return false;
     }
-    return true;
+    send_last_ping(dial, profile, known);
+    fail(dial, "its data directory is out of date");
+    return false;
 }
 
 /* Ends this process when the cluster is beyond this build.  Returns false when the other broker
