@@ -1,5 +1,4 @@
 """Tests feature levels, and clusters that mix this build with earlier releases."""
-import contextlib
 import json
 import socket
 import struct
@@ -419,46 +418,56 @@ def test_a_broker_ends_when_the_cluster_is_beyond_its_build(greet, feature, leve
     broker.wait_for_log(f"the cluster is at {feature} {level}, which this build does not support")
 
 
-@contextlib.contextmanager
-def overtaken_hello(greet, before, meanwhile, generation):
-    """Pings broker 1 before its hello and again before the answer, which comes from directory A.  The ping B5 tells
-    generation 5 of directory B.  Yields whether broker 1 took the answer, and a function that gives another one."""
-    broker, answer = greet
-    versions = {RAFT_FRAME: 0, PEER_PING: 0, FIND_FOUNDERS: 0}
+class OvertakenHellos:
+    """Answers the hellos of broker 1 from directory A of broker 2.  Each letter of `pings` is a ping that tells the
+    next generation of A, or of another directory B."""
+    VERSIONS = {RAFT_FRAME: 0, PEER_PING: 0, FIND_FOUNDERS: 0}
+    EACH_DIAL = range(6)  # broker 1 has three dials, which take turns
+    PINGS = ("", "A", "B", "AB", "BA")
 
-    def send(pings):
-        for ping in pings.split():
-            other = {"directory_id": b"the earlier disk"} if ping[0] == "B" else {}
-            peer.ask("peer_ping", 5, generation=int(ping[1:]), **other)
+    def __init__(self, greet, peer, pings):
+        (self.broker, self.answer), self.peer = greet, peer
+        self.generations = {"A": 1, "B": 1}
+        cluster_id = (self.broker.directory / "meta").read_bytes()[8:24]
+        peer.ask("peer_hello", 0, cluster_id=cluster_id, broker_id=2, shard_count=1)
+        self.send(pings)
+        older_hellos = {PEER_PING, FIND_FOUNDERS}  # by the first request of their dial
+        wait_for(lambda: older_hellos.discard(self.answer(self.VERSIONS)) or not older_hellos, "the hellos before the pings")
 
-    def is_taken(generation, pings=""):
+    def send(self, pings):
+        for letter in pings:
+            self.generations[letter] += 1
+            other = {"directory_id": b"the earlier disk"} if letter == "B" else {}
+            self.peer.ask("peer_ping", 5, generation=self.generations[letter], **other)
+
+    def is_taken(self, generation, pings=""):
         # Below version 5 of PeerPing a refusal has no last ping.
-        return answer(versions, highest=4, generation=generation, meanwhile=lambda: send(pings)) is not None
+        return self.answer(self.VERSIONS, highest=4, generation=generation, meanwhile=lambda: self.send(pings)) is not None
 
+
+@pytest.mark.parametrize("meanwhile", OvertakenHellos.PINGS)
+@pytest.mark.parametrize("before", OvertakenHellos.PINGS)
+def test_a_ping_that_overtakes_the_answer_to_a_hello_shows_no_older_copy(greet, before, meanwhile):
+    broker, _ = greet
     broker.wait_for_log("listens")
     with Client(broker.peer_port) as peer:
-        peer.ask("peer_hello", 0, cluster_id=(broker.directory / "meta").read_bytes()[8:24], broker_id=2, shard_count=1)
-        send(before)
-        dials = {PEER_PING, FIND_FOUNDERS}  # by their first request; the hello of each may be older than the pings
-        wait_for(lambda: dials.discard(answer(versions)) or not dials, "a hello of each dial")
-        yield is_taken(generation, meanwhile), is_taken
+        hellos = OvertakenHellos(greet, peer, before)
+        for _ in hellos.EACH_DIAL:
+            hellos.is_taken(hellos.generations["A"], meanwhile)
+        wait_for(lambda: hellos.is_taken(hellos.generations["A"]), "a served request")
+    assert not broker.log_has("out of date")
 
 
-@pytest.mark.parametrize("meanwhile", ["", "A9", "B6", "A9 B6", "B6 A9"])
-@pytest.mark.parametrize("before", ["", "A5", "B5", "A5 B5", "B5 A5"])
-def test_a_ping_that_overtakes_the_answer_to_a_hello_shows_no_older_copy(greet, before, meanwhile):
-    with overtaken_hello(greet, before, meanwhile, generation=5) as (_, is_taken):
-        wait_for(lambda: is_taken(9), "a served request")
-    assert not greet[0].log_has("out of date")
-
-
-@pytest.mark.parametrize("meanwhile", ["", "A9", "B6", "A9 B6", "B6 A9"])
-@pytest.mark.parametrize("before", ["A5", "A5 B5", "B5 A5"])
+@pytest.mark.parametrize("meanwhile", OvertakenHellos.PINGS)
+@pytest.mark.parametrize("before", [pings for pings in OvertakenHellos.PINGS if "A" in pings])
 def test_a_ping_that_overtakes_the_answer_to_a_hello_hides_no_older_copy(greet, before, meanwhile):
-    with overtaken_hello(greet, before, meanwhile, generation=4) as (was_taken, is_taken):
-        assert not was_taken
-        assert not any(is_taken(4) for _ in range(3))
-        greet[0].wait_for_log("out of date")
+    broker, _ = greet
+    broker.wait_for_log("listens")
+    with Client(broker.peer_port) as peer:
+        hellos = OvertakenHellos(greet, peer, before)
+        for pings in (meanwhile, ""):
+            assert not any(hellos.is_taken(1, pings) for _ in hellos.EACH_DIAL)
+    broker.wait_for_log("out of date")
 
 
 def test_a_broker_sends_only_versions_that_the_other_one_serves(greet):
