@@ -90,10 +90,10 @@ void map_free_with_values(struct map *map)
     map_free(map);
 }
 
-static void map_grow(struct map *map)
+static void map_resize(struct map *map, size_t slot_count)
 {
     struct map old = *map;
-    map->slot_count = old.slot_count > 0 ? old.slot_count * 2 : MAP_SLOTS_MIN;
+    map->slot_count = slot_count;
     map->slots = memory_allocate_zeroed(map->slot_count * sizeof *map->slots);
     for (size_t i = 0; i < old.slot_count; i++) {
         const struct map_slot *slot = &old.slots[i];
@@ -104,11 +104,23 @@ static void map_grow(struct map *map)
     memory_free(old.slots);
 }
 
+/* Leaves the table at most half full, so that the next entries do not make it grow again. */
+void map_shrink(struct map *map)
+{
+    size_t slot_count = MAP_SLOTS_MIN;
+    while (slot_count < 2 * map->count) {
+        slot_count *= 2;
+    }
+    if (slot_count < map->slot_count) {
+        map_resize(map, slot_count);
+    }
+}
+
 static void *map_put_key(struct map *map, const struct map_key *key, void *value)
 {
     require(value != NULL);
     if (map->count + 1 > map->slot_count / 4 * 3) {
-        map_grow(map);
+        map_resize(map, map->slot_count > 0 ? map->slot_count * 2 : MAP_SLOTS_MIN);
     }
     struct map_slot *slot = map_find(map, key);
     void *replaced = slot->value;

@@ -27,6 +27,8 @@ void map_init(struct map *map);
 void map_free(struct map *map);
 /* Also passes every value to memory_free(). */
 void map_free_with_values(struct map *map);
+/* Frees the slots that removed entries have left.  Changes the order of iteration. */
+void map_shrink(struct map *map);
 
 /* Number keys.  map_put() returns the value that it has replaced, or NULL; map_take() removes the
  * entry and returns its value. */

@@ -276,6 +276,16 @@ static void release_idle(struct log *log)
     }
 }
 
+/* With many logs the idle timer fires often, and a busy stream would allocate for each flush. */
+static void shrink_arrays(struct log_stream *stream, uint64_t now_ns)
+{
+    if (list_is_empty(&stream->cached) || now_ns - stream->shrunk_ns >= IDLE_NS) {
+        stream->shrunk_ns = now_ns;
+        map_shrink(&stream->cached_bufs);
+        log_stream_shrink(stream);
+    }
+}
+
 static void idle_fire(struct io_timer *timer)
 {
     struct log_stream *stream = container_of(timer, struct log_stream, idle_timer);
@@ -288,6 +298,7 @@ static void idle_fire(struct io_timer *timer)
         }
         release_idle(log);
     }
+    shrink_arrays(stream, now_ns);
     if (!list_is_empty(&stream->cached)) {
         struct log *oldest = container_of(list_first(&stream->cached), struct log, cached_node);
         io_timer_start(stream->loop, timer, oldest->touched_ns + IDLE_NS);

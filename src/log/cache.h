@@ -6,7 +6,7 @@
  * All tails of a stream share one budget, in which a buf counts once, however many logs have
  * batches in it.  Batches that the host has still to apply or to send (log_keep_after()) stay up to
  * a larger budget, because they would be read back at once.  A log that is idle for a while keeps
- * nothing.
+ * nothing, and the stream's arrays shrink again after a burst.
  *
  * Locality: the shard.
  */

@@ -71,6 +71,21 @@ static struct log_flush_job *job_at(struct list_node *node)
     return node != NULL ? container_of(node, struct log_flush_job, node) : NULL;
 }
 
+void log_stream_shrink(struct log_stream *stream)
+{
+    for (size_t kind = 0; kind < LOG_QUEUE_KINDS; kind++) {
+        while (!list_is_empty(&stream->queues[kind].spare_jobs)) {
+            log_flush_job_free(job_at(list_take_first(&stream->queues[kind].spare_jobs)));
+        }
+    }
+    if (stream->submission_count == 0) {
+        memory_free(stream->submissions);
+        stream->submissions = NULL;
+        stream->submission_capacity = 0;
+        stream->unused_count = 0;
+    }
+}
+
 void log_stream_free(struct log_stream *stream)
 {
     require(stream->submission_count == 0);
@@ -79,13 +94,7 @@ void log_stream_free(struct log_stream *stream)
     io_timer_stop(stream->loop, &stream->spares_timer);
     log_wal_free(stream->wal);
     log_cache_free(stream);
-    for (size_t kind = 0; kind < LOG_QUEUE_KINDS; kind++) {
-        list_for_each(&stream->queues[kind].spare_jobs, node)
-        {
-            log_flush_job_free(job_at(node));
-        }
-    }
-    memory_free(stream->submissions);
+    log_stream_shrink(stream);
     memory_free(stream);
 }
 

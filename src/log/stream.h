@@ -67,6 +67,7 @@ struct log_stream {
     uint64_t cached_bytes;
     uint64_t cache_bytes_max;
     struct io_timer idle_timer;
+    uint64_t shrunk_ns; /* time of the last log_stream_shrink() */
     struct log_stream_stats stats;
 };
 
@@ -76,6 +77,8 @@ void log_stream_fail(struct log_stream *stream, int error);
 void log_stream_end_job(struct log_flush_job *job, int result);
 /* Continues the flushes that have waited for the write-ahead stream. */
 void log_stream_resume(struct log_stream *stream);
+/* Frees the unused flush jobs and submissions, whose arrays have the size of the largest burst. */
+void log_stream_shrink(struct log_stream *stream);
 
 /* submit.c: returns whether a capture would find something to write. */
 bool log_submit_has_changes(const struct log *log);

@@ -61,6 +61,29 @@ static void test_random_history_by_number(void **state)
     map_free(&map);
 }
 
+static void test_a_shrunk_map_keeps_its_entries_in_few_slots(void **state)
+{
+    (void)state;
+    static int values[KEYS];
+    struct map map;
+    map_init(&map);
+    map_shrink(&map);
+    assert_int_equal(map.slot_count, 0);
+    for (size_t key = 0; key < KEYS; key++) {
+        map_put(&map, key, &values[key]);
+    }
+    for (size_t left = KEYS; left-- > 0;) {
+        assert_ptr_equal(map_take(&map, left), &values[left]);
+        map_shrink(&map);
+        assert_int_equal(map.count, left);
+        assert_in_range(map.slot_count, left + 1, 4 * left + 8);
+        for (size_t key = 0; key < KEYS; key++) {
+            assert_ptr_equal(map_get(&map, key), key < left ? &values[key] : NULL);
+        }
+    }
+    map_free(&map);
+}
+
 static void test_byte_keys(void **state)
 {
     (void)state;
@@ -106,6 +129,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_empty_map_holds_nothing),
         cmocka_unit_test(test_random_history_by_number),
+        cmocka_unit_test(test_a_shrunk_map_keeps_its_entries_in_few_slots),
         cmocka_unit_test(test_byte_keys),
         cmocka_unit_test(test_the_empty_string_is_a_key),
     };

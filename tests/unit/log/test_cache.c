@@ -103,6 +103,67 @@ static void test_a_buf_counts_once_until_its_last_batch_leaves(void **state)
     buf_release(bufs[1]);
 }
 
+#define BURST 1000
+
+static void submit_small_batches(uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        fixture_append_batches(1, 1);
+        fixture_begin_submit(0);
+    }
+}
+
+static size_t spare_slices(void)
+{
+    size_t count = 0;
+    for (size_t kind = 0; kind < LOG_QUEUE_KINDS; kind++) {
+        list_for_each(&fixture.stream->queues[kind].spare_jobs, node)
+        {
+            count += container_of(node, struct log_flush_job, node)->flush.slice_capacity;
+        }
+    }
+    return count;
+}
+
+static void flush_a_burst(void)
+{
+    submit_small_batches(BURST);
+    fake_run();
+    assert_int_equal(fixture.result, 0);
+    assert_true(spare_slices() >= BURST - 1);
+    assert_true(fixture.stream->submission_capacity >= BURST);
+    assert_true(fixture.stream->cached_bufs.slot_count >= BURST);
+}
+
+static void test_an_idle_stream_frees_the_arrays_of_a_burst(void **state)
+{
+    (void)state;
+    for (int round = 0; round < 2; round++) {
+        flush_a_burst();
+        fake_advance_ms(LOG_CACHE_IDLE_MS);
+        assert_int_equal(spare_slices(), 0);
+        assert_int_equal(fixture.stream->submission_capacity, 0);
+        assert_in_range(fixture.stream->cached_bufs.slot_count, 0, 8);
+    }
+}
+
+static void test_a_busy_stream_frees_spare_jobs_and_completes_its_writes(void **state)
+{
+    (void)state;
+    flush_a_burst();
+    fake_advance_ms(LOG_CACHE_IDLE_MS - 1);
+    fixture_append_batches(1, 1);
+    fake_advance_ms(1);
+    assert_true(fixture.stream->cached_bytes > 0);
+    assert_int_equal(spare_slices(), 0);
+    submit_small_batches(3);
+    fake_advance_ms(LOG_CACHE_IDLE_MS);
+    assert_int_equal(fixture.stream->submission_count, 3);
+    fake_run();
+    assert_int_equal(fixture.stream->submission_count, 0);
+    assert_int_equal(fixture.result, 0);
+}
+
 static void resumed(struct log_wait *wait)
 {
     (void)wait;
@@ -197,6 +258,10 @@ int main(void)
                                         begin, end),
         cmocka_unit_test_setup_teardown(test_a_buf_counts_once_until_its_last_batch_leaves, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(test_an_idle_stream_frees_the_arrays_of_a_burst, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(
+            test_a_busy_stream_frees_spare_jobs_and_completes_its_writes, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
