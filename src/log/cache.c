@@ -35,6 +35,13 @@ void log_cache_free(struct log_stream *stream)
     io_timer_stop(stream->loop, &stream->idle_timer);
 }
 
+void log_cache_watch_idle(struct log_stream *stream)
+{
+    if (!io_timer_is_running(&stream->idle_timer)) {
+        io_timer_start(stream->loop, &stream->idle_timer, io_now_ns(stream->loop) + IDLE_NS);
+    }
+}
+
 void log_cache_touch(struct log *log)
 {
     struct log_stream *stream = log->stream;
@@ -45,9 +52,7 @@ void log_cache_touch(struct log *log)
     list_remove(&log->cached_node);
     list_append(&stream->cached, &log->cached_node);
     ensure(stream->cached.head.previous == &log->cached_node);
-    if (!io_timer_is_running(&stream->idle_timer)) {
-        io_timer_start(stream->loop, &stream->idle_timer, log->touched_ns + IDLE_NS);
-    }
+    log_cache_watch_idle(stream);
 }
 
 /* ---- The account ---- */

@@ -22,6 +22,8 @@
 
 void log_cache_init(struct log_stream *stream);
 void log_cache_free(struct log_stream *stream);
+/* Starts the timer that frees what idle logs and finished flushes keep, unless it is running. */
+void log_cache_watch_idle(struct log_stream *stream);
 /* Marks the log as the most recently used one. */
 void log_cache_touch(struct log *log);
 /* Notes that a consumer has fetched, or that a follower needs a file.  New pages then stay in the

@@ -419,6 +419,7 @@ void log_stream_end_job(struct log_flush_job *job, int result)
         atomic_fetch_sub(&stream->costs->large_shards, 1);
     }
     log_cache_trim(stream);
+    log_cache_watch_idle(stream); /* a flush of votes has touched no cache */
     log_wal_flush_ended(stream->wal, job->kind == LOG_QUEUE_WAL);
     if (result != 0) {
         log_stream_resume(stream); /* no write-back will come */

@@ -164,6 +164,42 @@ static void test_a_busy_stream_frees_spare_jobs_and_completes_its_writes(void **
     assert_int_equal(fixture.result, 0);
 }
 
+static void test_a_burst_of_votes_is_freed_too(void **state)
+{
+    (void)state;
+    fake_advance_ms(LOG_CACHE_IDLE_MS);
+    for (uint64_t term = 2; term < 2 + BURST; term++) {
+        fixture_begin_submit(term);
+    }
+    fake_run();
+    assert_true(fixture.stream->submission_capacity >= BURST);
+    fake_advance_ms(LOG_CACHE_IDLE_MS);
+    assert_int_equal(fixture.stream->submission_capacity, 0);
+}
+
+static void test_a_busy_stream_shrinks_seldom_but_an_idle_one_at_once(void **state)
+{
+    (void)state;
+    const int64_t quarter_ms = LOG_CACHE_IDLE_MS / 4;
+    fake_advance_ms(2 * quarter_ms);
+    flush_a_burst();
+    fake_advance_ms(2 * quarter_ms);
+    assert_int_equal(spare_slices(), 0);
+
+    flush_a_burst();
+    fake_advance_ms(2 * quarter_ms); /* the timer fires for the first burst */
+    assert_true(spare_slices() > 0);
+    fake_advance_ms(quarter_ms);
+    flush_a_burst();
+    fake_advance_ms(quarter_ms);
+    assert_int_equal(spare_slices(), 0);
+
+    assert_int_equal(fixture_submit(2), 0);
+    assert_true(spare_slices() > 0);
+    fake_advance_ms(3 * quarter_ms); /* the log becomes idle */
+    assert_int_equal(spare_slices(), 0);
+}
+
 static void resumed(struct log_wait *wait)
 {
     (void)wait;
@@ -262,6 +298,9 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(
             test_a_busy_stream_frees_spare_jobs_and_completes_its_writes, begin, end),
+        cmocka_unit_test_setup_teardown(test_a_burst_of_votes_is_freed_too, begin, end),
+        cmocka_unit_test_setup_teardown(test_a_busy_stream_shrinks_seldom_but_an_idle_one_at_once,
+                                        begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
