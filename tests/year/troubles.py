@@ -7,7 +7,7 @@ from manual import Section, adapted
 
 BROKER_DOWN = ("BrokerDown", "ScrapeFails", "PartitionsUnderReplicated")
 DISK_FULL = {"DiskLow", "DiskFull"}
-WRITES_WAIT = {"PartitionsUnderReplicated", "ProduceSlow", "GroupStalled", "DelayedRecordsStalled", "DeadLettersWait"}
+WRITES_WAIT = {"PartitionsUnderReplicated", "ProduceSlow", "GroupStalled", "DelayedRecordsStalled", "DeadLettersWait", "QueueStalled"}
 FLOOD, FLOOD_RECORD_BYTES = "logs.debug", 500_000
 
 
