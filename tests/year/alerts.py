@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import json
 import re
+import ssl
 import time
 import urllib.parse
 
@@ -45,6 +46,14 @@ class Alerts:
                     return
             assert time.monotonic() < deadline, f"Prometheus does not scrape {targets}"
             time.sleep(1)
+
+    def fetch_metrics(self, broker):
+        """Scrapes a broker once, with the credentials of Prometheus."""
+        context = ssl.create_default_context(cafile=self.host.path("/etc/prometheus/ca.pem"))
+        token = self.host.path("/etc/prometheus/admin.token").read_text().strip()
+        with contextlib.closing(http.client.HTTPSConnection(broker.address, 9644, timeout=PATIENCE_SECONDS, context=context)) as connection:
+            connection.request("GET", "/metrics", headers={"Authorization": f"Bearer {token}"})
+            assert b"process_resident_memory_bytes" in connection.getresponse().read()
 
     def labels(self, query, name):
         with contextlib.closing(http.client.HTTPConnection(self.host.address, 9090, timeout=PATIENCE_SECONDS)) as connection:

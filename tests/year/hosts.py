@@ -96,8 +96,10 @@ class BrokerHost(Host):
     def journal(self):
         return self.run("journalctl --quiet --unit=flotilla --output=short-precise --no-hostname")
 
-    def resources(self):
+    def resources(self, scrape):
+        """Measures right after a scrape. A trim of the heap frees the scrape's pages until the next one, and would count by chance."""
         process = self.live_path(f"/proc/{self.service('MainPID')}")
+        scrape(self)
         status = {name: int(number) for name, number in re.findall(r"(\w+):\s+(\d+)", (process / "status").read_text())}
         return {"KiB of memory": status["RssAnon"] + status["VmSwap"], "threads": status["Threads"],
                 "descriptors": len(list((process / "fd").iterdir())), "files": int(self.type(f"df --output=iused {DATA}").split()[1])}

@@ -29,7 +29,8 @@ def measure(year):
     """Leaves out the objects of the shop's tiered topics, which keep all their records."""
     levels = collections.Counter()
     for broker in year.fleet.brokers.values():
-        levels.update({f"{name} in rack {broker.rack}": value for name, value in broker.resources().items()})
+        resources = broker.resources(year.alerts.fetch_metrics)
+        levels.update({f"{name} in rack {broker.rack}": value for name, value in resources.items()})
     levels["objects"] = sum(year.shop.tiered_ids.isdisjoint(key.split("/")) for key in year.fleet.bucket.keys())
     return levels
 
