@@ -100,9 +100,10 @@ class Visitors(Application):
         """Checks what the visitors since the last audit have left."""
         keys = self.fleet.tool(*REMAINS["records"]).stdout.split()
         assert sorted(keys) == sorted([f"{USER}-{number}" for number in range(self.audited, self.results)] * BATCHES)
-        assert self.remains() == list(REMAINS)
+        assert list(self.remains()) == list(REMAINS)
         self.audited = self.results
 
     def remains(self):
-        """Returns the kinds of things that have not expired."""
-        return [kind for kind, command in REMAINS.items() if f"{USER}-" in self.fleet.tool(*command).stdout]
+        """Returns the kinds of things that have not expired, each with the first lines that show them."""
+        lines = {kind: self.fleet.tool(*command).stdout.splitlines() for kind, command in REMAINS.items()}
+        return {kind: found[:5] for kind in REMAINS if (found := [line for line in lines[kind] if f"{USER}-" in line])}
