@@ -257,8 +257,8 @@ def a_member_comes_and_goes(side: Side) -> None:
     member = Member(side, "life", "a")
     describe(side, "before", "life")
     member.join("joins")
-    # Kafka answers the join before it has committed the new group.
-    side.until(lambda answer: answer["groups"][0]["errorCode"] == 0, "DESCRIBE_GROUPS", 6, to=member.to, groups=["life"])
+    if side.name == "Kafka":  # answers the join before it has committed the new group
+        side.until(lambda answer: answer["groups"][0]["errorCode"] == 0, "DESCRIBE_GROUPS", 6, to=member.to, groups=["life"])
     describe(side, "joined", "life")
     member.heartbeat("beats before it has synced")
     member.sync("names no protocol", protocolType=None, protocolName=None)
