@@ -81,7 +81,11 @@ enum fitness broker_reported_fitness(const struct broker_shard *shard, uint32_t 
     }
     const struct peer_status *status = peer_link_status(shard->links, broker_id);
     if (status == NULL || !status->is_attached || io_now_ns(shard->loop) >= status->overdue_ns) {
-        return broker_is_live(shard, broker_id) ? FITNESS_STARTING : FITNESS_DOWN;
+        /* A stopping broker may close the link before its own connections to this one. */
+        bool is_stopping = status != NULL && status->fitness == FITNESS_STOPPING;
+        return !broker_is_live(shard, broker_id) ? FITNESS_DOWN
+               : is_stopping                     ? FITNESS_STOPPING
+                                                 : FITNESS_STARTING;
     }
     return status->disk_answers ? status->fitness : FITNESS_DISK_HANGS;
 }

@@ -611,7 +611,11 @@ static bool keeps_backoff(const struct peer_link *link)
 static void redial_link(struct peer_link *link, const struct uuid *incarnation)
 {
     struct io_loop *loop = link->links->shard->loop;
-    if (link->dial.state == PEER_DIAL_READY && !uuid_equal(&link->dial.incarnation, incarnation)) {
+    bool is_new_process = !uuid_equal(&link->dial.incarnation, incarnation);
+    if (is_new_process) {
+        link->status.fitness = FITNESS_STARTING;
+    }
+    if (link->dial.state == PEER_DIAL_READY && is_new_process) {
         link->backoff_ms = BACKOFF_MIN_MS;
         peer_dial_give_up(&link->dial, "another process has taken its place", true);
     } else if (io_timer_is_running(&link->retry) && !keeps_backoff(link)) {

@@ -65,7 +65,7 @@ test('broker_lasting_delay', executable('test_lasting_delay', 'test_lasting_dela
 test('broker_peer_link', executable('test_peer_link', 'test_peer_link.c', 'loop_turn.c', '../../../src/broker/state/lasting_delay.c',
   '../../../src/broker/peer/peer_profile.c', '../../../src/broker/state/generations.c', '../../../src/broker/peer/peer_origin.c',
   '../../../src/broker/state/own_generations.c',
-  '../../../src/broker/peer/peer_link.c', '../../../src/broker/peer/peer_dial.c',
+  '../../../src/broker/peer/peer_link.c', '../../../src/broker/peer/peer_dial.c', '../../../src/broker/peer/live_brokers.c',
   '../../../src/broker/peer/peer_request_frame.c', '../../../src/broker/peer/peer_guard.c', '../../../src/broker/peer/cidr.c',
   '../../../src/broker/peer/given_up_judgement.c', include_directories: source_include,
   dependencies: [base_dependency, io_dependency, wire_dependency, raft_dependency, cluster_dependency,

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_peer_link.c -- tests when a broker gives up the link to another one that does not answer:
- * over a slow network, and to a process that hangs.
+ * over a slow network, and to a process that hangs.  Also tests the fitness of a broker whose link
+ * has ended.
  *
  * Broker 2 is a plain socket from which the test reads.  The test also sets the clock.
  */
 #define _GNU_SOURCE
+#include "../cluster/cluster_fixture.h"
 #include "loop_turn.h"
 
 #include "broker/peer/given_up_directories.h"
+#include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_guard.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_presence.h"
@@ -112,6 +115,13 @@ bool peer_presence_is_connected(const struct peer_presence *presence, uint32_t b
     (void)presence;
     (void)broker_id;
     return true;
+}
+
+bool peer_presence_is_live(const struct peer_presence *presence, uint32_t broker_id,
+                           uint64_t now_ns)
+{
+    (void)now_ns;
+    return peer_presence_is_connected(presence, broker_id);
 }
 
 /* ---- Broker 2 ---- */
@@ -220,6 +230,7 @@ static int open(void **state)
     fixture.shard.config = &fixture.config;
     fixture.shard.shard = shards_get(fixture.broker.shards, 0);
     fixture.shard.loop = shard_loop(fixture.shard.shard);
+    shard_set_owner(fixture.shard.shard, &fixture.shard);
     fixture.shard.broker_id = 1;
     fixture.shard.metadata = cluster_metadata_new();
     peer_link_service.make(&fixture.shard);
@@ -316,12 +327,44 @@ static void test_what_is_sent_behind_the_ping_is_none(void **state)
     assert_false(is_attached(fixture));
 }
 
+static enum fitness fitness_after_hello(struct fixture *fixture, struct uuid incarnation)
+{
+    peer_links_redial(&fixture->shard, 2, &incarnation);
+    for (int i = 0; i < 4; i++) {
+        turn(fixture);
+    }
+    return broker_reported_fitness(&fixture->shard, 2);
+}
+
+/* The connection from broker 2 outlasts the link to it. */
+static void test_a_broker_is_stopping_until_its_next_process_connects(void **state)
+{
+    struct fixture *fixture = *state;
+    struct cluster_change change;
+    size_t position = 0;
+    fixture_register_broker(fixture->shard.metadata, 2, "", &change);
+    fixture->shard.presence = (struct peer_presence *)fixture; /* the fakes do not read it */
+    peer_links_next(fixture->shard.links, &position)->fitness = FITNESS_STOPPING;
+    assert_int_equal(shutdown(fixture->accepted, SHUT_RDWR), 0);
+    for (int i = 0; is_attached(fixture) && i < PATIENCE_TURNS; i++) {
+        turn(fixture);
+    }
+    assert_false(is_attached(fixture));
+    assert_int_equal(broker_reported_fitness(&fixture->shard, 2), FITNESS_STOPPING);
+    assert_int_equal(fitness_after_hello(fixture, (struct uuid){0}), FITNESS_STOPPING);
+    assert_int_equal(fitness_after_hello(fixture, fixture_id(1)), FITNESS_STARTING);
+    fixture->shard.presence = NULL;
+    assert_int_equal(broker_reported_fitness(&fixture->shard, 2), FITNESS_DOWN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_a_backlog_that_moves_is_an_answer, open, close_all),
         cmocka_unit_test_setup_teardown(test_a_backlog_that_stands_is_none, open, close_all),
         cmocka_unit_test_setup_teardown(test_what_is_sent_behind_the_ping_is_none, open, close_all),
+        cmocka_unit_test_setup_teardown(test_a_broker_is_stopping_until_its_next_process_connects,
+                                        open, close_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
