@@ -64,6 +64,7 @@ struct peer_link {
     bool is_unused;        /* closed by a sweep */
     bool is_shared;        /* the other shards have its status */
     bool was_handshake_slow;
+    struct uuid incarnation;  /* of the process that was attached last */
     uint64_t ping_sent_ns;    /* time at which the unanswered ping was sent; 0: none */
     uint64_t ping_due_ns;     /* earlier than that when this broker lacks processor time */
     struct io_stream_way way; /* arrived: last known value; end: position behind the ping */
@@ -181,7 +182,11 @@ static void link_ready(struct peer_dial *dial)
     link->delivered_bytes = 0;
     link->delivered_ns = link->status.attached_ns;
     link->status.disk_answers = true;
-    link->status.fitness = FITNESS_STARTING; /* until the first ping */
+    if (link->status.fitness != FITNESS_STOPPING ||
+        !uuid_equal(&link->incarnation, &dial->incarnation)) {
+        link->status.fitness = FITNESS_STARTING; /* until the first ping */
+    }
+    link->incarnation = dial->incarnation;
     link->status.reached_count = 0;
     link->status.directory_id = dial->directory_id;
     link->status.is_gone = false;
@@ -611,7 +616,7 @@ static bool keeps_backoff(const struct peer_link *link)
 static void redial_link(struct peer_link *link, const struct uuid *incarnation)
 {
     struct io_loop *loop = link->links->shard->loop;
-    bool is_new_process = !uuid_equal(&link->dial.incarnation, incarnation);
+    bool is_new_process = !uuid_equal(&link->incarnation, incarnation);
     if (is_new_process) {
         link->status.fitness = FITNESS_STARTING;
     }

@@ -134,6 +134,7 @@ struct fixture {
     struct broker_shard shard;
     int listener;
     int accepted;
+    struct uuid incarnation; /* of broker 2 */
 };
 
 static uint16_t listen_as_broker_2(struct fixture *fixture)
@@ -171,6 +172,7 @@ static void answer_hello(struct fixture *fixture)
     peer_hello_response_init(&answer);
     answer.broker_id = 2;
     answer.shard_count = 1;
+    answer.incarnation = fixture->incarnation;
     wire_writer_init(&writer, 64);
     wire_write_int32(&writer, 0); /* the size */
     wire_write_int32(&writer, 0); /* the hello's correlation id */
@@ -336,25 +338,49 @@ static enum fitness fitness_after_hello(struct fixture *fixture, struct uuid inc
     return broker_reported_fitness(&fixture->shard, 2);
 }
 
+static void end_link_after(struct fixture *fixture, enum fitness reported)
+{
+    size_t position = 0;
+    peer_links_next(fixture->shard.links, &position)->fitness = reported;
+    close(fixture->accepted);
+    fixture->accepted = -1;
+    for (int i = 0; is_attached(fixture) && i < PATIENCE_TURNS; i++) {
+        turn(fixture);
+    }
+    assert_false(is_attached(fixture));
+}
+
 /* The connection from broker 2 outlasts the link to it. */
 static void test_a_broker_is_stopping_until_its_next_process_connects(void **state)
 {
     struct fixture *fixture = *state;
     struct cluster_change change;
-    size_t position = 0;
     fixture_register_broker(fixture->shard.metadata, 2, "", &change);
     fixture->shard.presence = (struct peer_presence *)fixture; /* the fakes do not read it */
-    peer_links_next(fixture->shard.links, &position)->fitness = FITNESS_STOPPING;
-    assert_int_equal(shutdown(fixture->accepted, SHUT_RDWR), 0);
-    for (int i = 0; is_attached(fixture) && i < PATIENCE_TURNS; i++) {
-        turn(fixture);
-    }
-    assert_false(is_attached(fixture));
+    end_link_after(fixture, FITNESS_STOPPING);
     assert_int_equal(broker_reported_fitness(&fixture->shard, 2), FITNESS_STOPPING);
-    assert_int_equal(fitness_after_hello(fixture, (struct uuid){0}), FITNESS_STOPPING);
+    assert_int_equal(fitness_after_hello(fixture, fixture->incarnation), FITNESS_STOPPING);
     assert_int_equal(fitness_after_hello(fixture, fixture_id(1)), FITNESS_STARTING);
     fixture->shard.presence = NULL;
     assert_int_equal(broker_reported_fitness(&fixture->shard, 2), FITNESS_DOWN);
+}
+
+static enum fitness fitness_after_reconnect(struct fixture *fixture, enum fitness reported)
+{
+    end_link_after(fixture, reported);
+    ahead_ns += SECOND_NS; /* the backoff */
+    connect_brokers(fixture);
+    return broker_reported_fitness(&fixture->shard, 2);
+}
+
+static void test_a_new_link_keeps_only_the_stop_of_the_same_process(void **state)
+{
+    struct fixture *fixture = *state;
+    assert_int_equal(fitness_after_reconnect(fixture, FITNESS_FIT), FITNESS_STARTING);
+    assert_int_equal(fitness_after_reconnect(fixture, FITNESS_STOPPING), FITNESS_STOPPING);
+    fixture->incarnation = fixture_id(1);
+    assert_int_equal(fitness_after_reconnect(fixture, FITNESS_STOPPING), FITNESS_STARTING);
+    assert_int_equal(fitness_after_reconnect(fixture, FITNESS_STOPPING), FITNESS_STOPPING);
 }
 
 int main(void)
@@ -364,6 +390,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_backlog_that_stands_is_none, open, close_all),
         cmocka_unit_test_setup_teardown(test_what_is_sent_behind_the_ping_is_none, open, close_all),
         cmocka_unit_test_setup_teardown(test_a_broker_is_stopping_until_its_next_process_connects,
+                                        open, close_all),
+        cmocka_unit_test_setup_teardown(test_a_new_link_keeps_only_the_stop_of_the_same_process,
                                         open, close_all),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
