@@ -133,6 +133,7 @@ struct fixture {
     struct broker_config config;
     struct broker_shard shard;
     int listener;
+    uint16_t port; /* of the listener */
     int accepted;
     struct uuid incarnation; /* of broker 2 */
 };
@@ -165,11 +166,12 @@ static size_t read_some(const struct fixture *fixture, size_t max)
     return taken;
 }
 
-static void answer_hello(struct fixture *fixture)
+static void answer_hello(struct fixture *fixture, int16_t error)
 {
     struct peer_hello_response answer;
     struct wire_writer writer;
     peer_hello_response_init(&answer);
+    answer.error_code = error;
     answer.broker_id = 2;
     answer.shard_count = 1;
     answer.incarnation = fixture->incarnation;
@@ -196,7 +198,7 @@ static bool is_attached(struct fixture *fixture)
     return peer_link_is_attached(fixture->shard.links, 2);
 }
 
-static void connect_brokers(struct fixture *fixture)
+static void await_hello(struct fixture *fixture)
 {
     for (int i = 0; fixture->accepted < 0 && i < PATIENCE_TURNS; i++) {
         turn(fixture);
@@ -206,7 +208,12 @@ static void connect_brokers(struct fixture *fixture)
     while (read_some(fixture, 1000) == 0) {
         turn(fixture);
     }
-    answer_hello(fixture);
+}
+
+static void connect_brokers(struct fixture *fixture)
+{
+    await_hello(fixture);
+    answer_hello(fixture, WIRE_ERROR_NONE);
     for (int i = 0; !is_attached(fixture) && i < PATIENCE_TURNS; i++) {
         turn(fixture);
     }
@@ -236,8 +243,8 @@ static int open(void **state)
     fixture.shard.broker_id = 1;
     fixture.shard.metadata = cluster_metadata_new();
     peer_link_service.make(&fixture.shard);
-    peer_links_introduce(fixture.shard.links, 2, wire_string_from("127.0.0.1"),
-                         listen_as_broker_2(&fixture));
+    fixture.port = listen_as_broker_2(&fixture);
+    peer_links_introduce(fixture.shard.links, 2, wire_string_from("127.0.0.1"), fixture.port);
     connect_brokers(&fixture);
     *state = &fixture;
     return 0;
@@ -351,18 +358,50 @@ static void end_link_after(struct fixture *fixture, enum fitness reported)
 }
 
 /* The connection from broker 2 outlasts the link to it. */
-static void test_a_broker_is_stopping_until_its_next_process_connects(void **state)
+static void stop_broker_2(struct fixture *fixture)
 {
-    struct fixture *fixture = *state;
     struct cluster_change change;
-    fixture_register_broker(fixture->shard.metadata, 2, "", &change);
+    struct cluster_broker broker = {.id = 2,
+                                    .kafka_host = "127.0.0.1",
+                                    .kafka_port = 1,
+                                    .peer_host = "127.0.0.1",
+                                    .peer_port = fixture->port};
+    fixture_register(fixture->shard.metadata, &broker, &change);
     fixture->shard.presence = (struct peer_presence *)fixture; /* the fakes do not read it */
     end_link_after(fixture, FITNESS_STOPPING);
     assert_int_equal(broker_reported_fitness(&fixture->shard, 2), FITNESS_STOPPING);
+}
+
+static void test_a_broker_is_stopping_until_its_next_process_connects(void **state)
+{
+    struct fixture *fixture = *state;
+    stop_broker_2(fixture);
     assert_int_equal(fitness_after_hello(fixture, fixture->incarnation), FITNESS_STOPPING);
     assert_int_equal(fitness_after_hello(fixture, fixture_id(1)), FITNESS_STARTING);
+}
+
+static void test_a_stopping_broker_is_down_once_its_connections_end(void **state)
+{
+    struct fixture *fixture = *state;
+    stop_broker_2(fixture);
     fixture->shard.presence = NULL;
     assert_int_equal(broker_reported_fitness(&fixture->shard, 2), FITNESS_DOWN);
+}
+
+static void test_a_refused_dial_does_not_hide_a_restart(void **state)
+{
+    struct fixture *fixture = *state;
+    char byte;
+    stop_broker_2(fixture);
+    ahead_ns += SECOND_NS; /* the backoff */
+    fixture->incarnation = fixture_id(1);
+    await_hello(fixture);
+    answer_hello(fixture, WIRE_ERROR_UNKNOWN_SERVER_ERROR);
+    for (int i = 0; recv(fixture->accepted, &byte, 1, MSG_DONTWAIT) != 0; i++) {
+        assert_true(i < PATIENCE_TURNS);
+        turn(fixture);
+    }
+    assert_int_equal(fitness_after_hello(fixture, fixture->incarnation), FITNESS_STARTING);
 }
 
 static enum fitness fitness_after_reconnect(struct fixture *fixture, enum fitness reported)
@@ -391,6 +430,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_what_is_sent_behind_the_ping_is_none, open, close_all),
         cmocka_unit_test_setup_teardown(test_a_broker_is_stopping_until_its_next_process_connects,
                                         open, close_all),
+        cmocka_unit_test_setup_teardown(test_a_stopping_broker_is_down_once_its_connections_end,
+                                        open, close_all),
+        cmocka_unit_test_setup_teardown(test_a_refused_dial_does_not_hide_a_restart, open,
+                                        close_all),
         cmocka_unit_test_setup_teardown(test_a_new_link_keeps_only_the_stop_of_the_same_process,
                                         open, close_all),
     };

@@ -17,24 +17,31 @@
 
 #include <cmocka.h>
 
-/* Brokers 1 .. count; racks may be NULL, or hold one name for each broker. */
-static inline void fixture_register_broker(struct cluster_metadata *metadata, uint32_t id,
-                                           const char *rack, struct cluster_change *change)
+static inline void fixture_register(struct cluster_metadata *metadata,
+                                    const struct cluster_broker *broker,
+                                    struct cluster_change *change)
 {
     struct wire_writer writer;
     struct cluster_problem problem;
-    struct cluster_broker broker = {.id = id, .kafka_port = 9092, .peer_port = 19092};
-    broker.incarnation.bytes[0] = (uint8_t)id;
-    snprintf(broker.kafka_host, sizeof broker.kafka_host, "host%u", id);
-    snprintf(broker.peer_host, sizeof broker.peer_host, "peer%u", id);
-    snprintf(broker.rack, sizeof broker.rack, "%s", rack);
     wire_writer_init(&writer, 64);
-    cluster_plan_register_broker(metadata, &broker, NULL, &writer, &problem);
+    cluster_plan_register_broker(metadata, broker, NULL, &writer, &problem);
     assert_int_equal(problem.error, WIRE_ERROR_NONE);
     assert_true(cluster_apply(metadata, writer.buf->data, wire_writer_length(&writer), change));
     wire_writer_free(&writer);
 }
 
+static inline void fixture_register_broker(struct cluster_metadata *metadata, uint32_t id,
+                                           const char *rack, struct cluster_change *change)
+{
+    struct cluster_broker broker = {.id = id, .kafka_port = 9092, .peer_port = 19092};
+    broker.incarnation.bytes[0] = (uint8_t)id;
+    snprintf(broker.kafka_host, sizeof broker.kafka_host, "host%u", id);
+    snprintf(broker.peer_host, sizeof broker.peer_host, "peer%u", id);
+    snprintf(broker.rack, sizeof broker.rack, "%s", rack);
+    fixture_register(metadata, &broker, change);
+}
+
+/* Brokers 1 .. count; racks may be NULL, or hold one name for each broker. */
 static inline struct cluster_metadata *fixture_cluster(uint32_t broker_count,
                                                        const char *const *racks)
 {
