@@ -36,9 +36,16 @@ void raft_lag_quiesced(struct raft *raft, struct raft_progress *progress)
     progress->lag_start_ticks = raft->quiesce_end_ticks;
 }
 
-void raft_lag_disconnected(struct raft_progress *progress)
+static void take_sample(const struct raft *raft, struct raft_progress *progress)
+{
+    progress->sampled_index = raft->last_index;
+    progress->sampled_ticks = raft->now_ticks;
+}
+
+void raft_lag_disconnected(const struct raft *raft, struct raft_progress *progress)
 {
     progress->lag_start_ticks = 0;
+    take_sample(raft, progress); /* the last one lacks what the follower has missed */
 }
 
 /* Returns true for a response that tells what the follower has and whether it may vote. */
@@ -66,6 +73,5 @@ void raft_lag_answered(struct raft *raft, struct raft_progress *progress,
     if (progress->nonce == 0) {
         progress->lag_start_ticks = raft_max(progress->lag_start_ticks, progress->caught_up_ticks);
     }
-    progress->sampled_index = raft->last_index;
-    progress->sampled_ticks = raft->now_ticks;
+    take_sample(raft, progress);
 }

@@ -379,8 +379,8 @@ void raft_lag_answered(struct raft *raft, struct raft_progress *progress,
                        const struct raft_message *message);
 /* Counts the follower as caught up until the end of the quiet period. */
 void raft_lag_quiesced(struct raft *raft, struct raft_progress *progress);
-/* The follower's connection broke: it must catch up before it counts as in sync. */
-void raft_lag_disconnected(struct raft_progress *progress);
+/* The follower's connection broke: it must reach the present last index to count as in sync. */
+void raft_lag_disconnected(const struct raft *raft, struct raft_progress *progress);
 
 /* ---- quiesce.c ---- */
 /* Returns true when a leader's log is committed, and every member has it and knows that. */

@@ -99,7 +99,7 @@ void raft_peer_disconnected(struct raft *raft, uint32_t node_id, uint64_t now_ti
         progress->is_disconnected = true;
         progress->contact_ticks = raft_min(progress->contact_ticks, raft->now_ticks);
         raft_quiesce_end(raft);
-        raft_lag_disconnected(progress);
+        raft_lag_disconnected(raft, progress);
         if (progress->state != RAFT_SNAPSHOT) {
             raft_progress_enter(progress, RAFT_PROBE, progress->match + 1);
         }
@@ -126,7 +126,7 @@ void raft_peer_connected(struct raft *raft, uint32_t node_id)
     progress->is_stalled = false;
     /* The node may have a new process with an empty disk, even if its connection broke before this
      * leader won. */
-    raft_lag_disconnected(progress);
+    raft_lag_disconnected(raft, progress);
     raft_quiesce_end(raft);              /* the next heartbeat asks the node */
     if (progress->state == RAFT_PROBE) { /* a snapshot waits until the node knows the term */
         progress->is_paused = progress->next < raft->first_index;

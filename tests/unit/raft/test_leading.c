@@ -197,6 +197,32 @@ static void reconnected_follower_lags_until_it_answers(void **state)
     raft_free(raft);
 }
 
+/* A broker can restart within the time for which a replica in sync may lag. */
+static void reconnected_follower_lags_until_it_has_what_it_missed(void **state)
+{
+    (void)state;
+    struct raft *raft = new_leader();
+    struct raft_entry entry;
+    uint64_t now = raft_due_ticks(raft);
+    fixture_receive(raft, append_reply(1), now);
+    raft_peer_disconnected(raft, 2, now + 1);
+    for (uint64_t i = 2; i <= 3; i++) {
+        assert_int_equal(raft_propose(raft, 1, 10, &entry), RAFT_OK);
+        fixture_drain(raft);
+    }
+    raft_peer_connected(raft, 2);
+    for (uint64_t i = 1; i <= 2; i++) {
+        fixture_receive(raft, append_reply(i), now + 2);
+        assert_lag_start(raft, 0);
+    }
+    assert_int_equal(raft_propose(raft, 1, 10, &entry), RAFT_OK); /* the load goes on */
+    fixture_drain(raft);
+    fixture_receive(raft, append_reply(3), now + 3);
+    assert_lag_start(raft, now + 1);
+    fixture_drain(raft);
+    raft_free(raft);
+}
+
 /* Node 3 has lost its disk.  Without node 2 nothing would commit any more, so node 3 could never be
  * removed and filled again. */
 static void membership_change_must_leave_a_voting_majority(void **state)
@@ -685,6 +711,7 @@ int main(void)
         cmocka_unit_test(lost_leader_is_not_caught_up_before_it_answers),
         cmocka_unit_test(follower_counts_as_caught_up_under_load),
         cmocka_unit_test(reconnected_follower_lags_until_it_answers),
+        cmocka_unit_test(reconnected_follower_lags_until_it_has_what_it_missed),
         cmocka_unit_test(membership_change_must_leave_a_voting_majority),
         cmocka_unit_test(a_tick_before_its_time_does_nothing),
         cmocka_unit_test(a_leader_without_peers_has_nothing_to_tick),
