@@ -107,8 +107,27 @@ struct link_message {
     uint32_t broker_id;
     struct peer_status *status; /* of a link of shard 0; NULL: a frame for shard 0 */
     bool has_attached;
+    struct uuid incarnation; /* of the attached process */
     struct buf *frame;
 };
+
+static void give_up_replaced(struct peer_link *link)
+{
+    link->backoff_ms = BACKOFF_MIN_MS;
+    peer_dial_give_up(&link->dial, "another process has taken its place", true);
+}
+
+/* This shard's link may still lead to a process that lost power.  The replicas learn that before
+ * the link has closed, or the announcement would tell the new process that it is in sync. */
+static void forget_earlier_process(struct peer_links *links, const struct link_message *posted)
+{
+    struct peer_link *link = map_get(&links->links, posted->broker_id);
+    if (link != NULL && link->status.is_attached &&
+        !uuid_equal(&link->incarnation, &posted->incarnation)) {
+        give_up_replaced(link);
+        replica_peer_detach(links->shard->replicas, link->broker_id, true);
+    }
+}
 
 static void deliver_link_message(struct shard *shard, struct shard_message *message)
 {
@@ -119,6 +138,7 @@ static void deliver_link_message(struct shard *shard, struct shard_message *mess
     } else if (!state->is_closing) {
         map_put(&state->links->statuses, posted->broker_id, posted->status);
         if (posted->has_attached) {
+            forget_earlier_process(state->links, posted);
             state->hooks->peer_connected(state, posted->broker_id);
         }
     }
@@ -142,7 +162,8 @@ static void share_status(struct peer_link *link)
         post(links, to,
              (struct link_message){.broker_id = link->broker_id,
                                    .status = &link->status,
-                                   .has_attached = link->status.is_attached});
+                                   .has_attached = link->status.is_attached,
+                                   .incarnation = link->incarnation});
     }
     link->is_shared = true;
 }
@@ -621,8 +642,7 @@ static void redial_link(struct peer_link *link, const struct uuid *incarnation)
         link->status.fitness = FITNESS_STARTING;
     }
     if (link->dial.state == PEER_DIAL_READY && is_new_process) {
-        link->backoff_ms = BACKOFF_MIN_MS;
-        peer_dial_give_up(&link->dial, "another process has taken its place", true);
+        give_up_replaced(link);
     } else if (io_timer_is_running(&link->retry) && !keeps_backoff(link)) {
         io_timer_stop(loop, &link->retry);
         link->backoff_ms = BACKOFF_MIN_MS;

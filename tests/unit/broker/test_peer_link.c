@@ -64,10 +64,23 @@ _Noreturn void broker_abandon_outdated(struct wire_string message)
     abort();
 }
 
+static bool has_stream[2];             /* by shard, as its replicas see it */
+static uint32_t announcements;         /* of shard 1 */
+static bool had_stream_when_announced; /* shard 1 */
+
+/* A shard's replica manager is its element of has_stream. */
+static bool *stream_flag(struct replica_manager *manager)
+{
+    return (bool *)manager;
+}
+
 static void peer_connected(struct broker_shard *shard, uint32_t broker_id)
 {
-    (void)shard;
     (void)broker_id;
+    if (broker_shard_id(shard) == 1) {
+        announcements++;
+        had_stream_when_announced = has_stream[1];
+    }
 }
 
 static const struct broker_hooks hooks = {.peer_connected = peer_connected};
@@ -98,16 +111,15 @@ void replica_want_members(struct replica_manager *manager)
 void replica_peer_attach(struct replica_manager *manager, uint32_t broker_id,
                          struct io_stream *stream)
 {
-    (void)manager;
     (void)broker_id;
-    (void)stream;
+    *stream_flag(manager) = stream != NULL;
 }
 
 void replica_peer_detach(struct replica_manager *manager, uint32_t broker_id, bool process_gone)
 {
-    (void)manager;
     (void)broker_id;
     (void)process_gone;
+    *stream_flag(manager) = false;
 }
 
 bool peer_presence_is_connected(const struct peer_presence *presence, uint32_t broker_id)
@@ -220,39 +232,44 @@ static void connect_brokers(struct fixture *fixture)
     assert_true(is_attached(fixture));
 }
 
+static void open_shard(struct fixture *fixture, struct shards *shards, uint32_t number)
+{
+    static char own_host[] = "127.0.0.1";
+    memset(fixture, 0, sizeof *fixture);
+    fixture->accepted = -1;
+    fixture->broker.shards = shards;
+    fixture->broker.shard_states = &fixture->shard;
+    fixture->broker.shard_count = shard_count(shards_get(shards, 0));
+    fixture->broker.peer_port = 1;
+    fixture->guard.own_broker_id = 1;
+    fixture->broker.guard = &fixture->guard;
+    fixture->broker.given_up = &fixture->given_up;
+    fixture->shard.hooks = &hooks;
+    fixture->config.peer_advertised_host = own_host;
+    fixture->shard.broker = &fixture->broker;
+    fixture->shard.config = &fixture->config;
+    fixture->shard.shard = shards_get(shards, number);
+    fixture->shard.loop = shard_loop(fixture->shard.shard);
+    shard_set_owner(fixture->shard.shard, &fixture->shard);
+    fixture->shard.broker_id = 1;
+    fixture->shard.replicas = (struct replica_manager *)&has_stream[number];
+    fixture->shard.metadata = cluster_metadata_new();
+    peer_link_service.make(&fixture->shard);
+    fixture->port = listen_as_broker_2(fixture);
+    peer_links_introduce(fixture->shard.links, 2, wire_string_from("127.0.0.1"), fixture->port);
+    connect_brokers(fixture);
+}
+
 static int open(void **state)
 {
     static struct fixture fixture;
-    static char own_host[] = "127.0.0.1";
-    memset(&fixture, 0, sizeof fixture);
-    fixture.accepted = -1;
-    fixture.broker.shards = shards_new(1, 1);
-    fixture.broker.shard_states = &fixture.shard;
-    fixture.broker.shard_count = 1;
-    fixture.broker.peer_port = 1;
-    fixture.guard.own_broker_id = 1;
-    fixture.broker.guard = &fixture.guard;
-    fixture.broker.given_up = &fixture.given_up;
-    fixture.shard.hooks = &hooks;
-    fixture.config.peer_advertised_host = own_host;
-    fixture.shard.broker = &fixture.broker;
-    fixture.shard.config = &fixture.config;
-    fixture.shard.shard = shards_get(fixture.broker.shards, 0);
-    fixture.shard.loop = shard_loop(fixture.shard.shard);
-    shard_set_owner(fixture.shard.shard, &fixture.shard);
-    fixture.shard.broker_id = 1;
-    fixture.shard.metadata = cluster_metadata_new();
-    peer_link_service.make(&fixture.shard);
-    fixture.port = listen_as_broker_2(&fixture);
-    peer_links_introduce(fixture.shard.links, 2, wire_string_from("127.0.0.1"), fixture.port);
-    connect_brokers(&fixture);
+    open_shard(&fixture, shards_new(1, 1), 0);
     *state = &fixture;
     return 0;
 }
 
-static int close_all(void **state)
+static void close_shard(struct fixture *fixture)
 {
-    struct fixture *fixture = *state;
     peer_link_service.close(&fixture->shard);
     while (!peer_link_service.is_idle(&fixture->shard)) {
         turn(fixture);
@@ -261,6 +278,12 @@ static int close_all(void **state)
     close(fixture->accepted);
     close(fixture->listener);
     cluster_metadata_free(fixture->shard.metadata);
+}
+
+static int close_all(void **state)
+{
+    struct fixture *fixture = *state;
+    close_shard(fixture);
     shards_free(fixture->broker.shards);
     return 0;
 }
@@ -388,19 +411,24 @@ static void test_a_stopping_broker_is_down_once_its_connections_end(void **state
     assert_int_equal(broker_reported_fitness(&fixture->shard, 2), FITNESS_DOWN);
 }
 
+static void await_close(struct fixture *fixture)
+{
+    char byte;
+    for (int i = 0; recv(fixture->accepted, &byte, 1, MSG_DONTWAIT) != 0; i++) {
+        assert_true(i < PATIENCE_TURNS);
+        turn(fixture);
+    }
+}
+
 static void test_a_refused_dial_does_not_hide_a_restart(void **state)
 {
     struct fixture *fixture = *state;
-    char byte;
     stop_broker_2(fixture);
     ahead_ns += SECOND_NS; /* the backoff */
     fixture->incarnation = fixture_id(1);
     await_hello(fixture);
     answer_hello(fixture, WIRE_ERROR_UNKNOWN_SERVER_ERROR);
-    for (int i = 0; recv(fixture->accepted, &byte, 1, MSG_DONTWAIT) != 0; i++) {
-        assert_true(i < PATIENCE_TURNS);
-        turn(fixture);
-    }
+    await_close(fixture);
     assert_int_equal(fitness_after_hello(fixture, fixture->incarnation), FITNESS_STARTING);
 }
 
@@ -422,6 +450,37 @@ static void test_a_new_link_keeps_only_the_stop_of_the_same_process(void **state
     assert_int_equal(fitness_after_reconnect(fixture, FITNESS_STOPPING), FITNESS_STOPPING);
 }
 
+/* Returns whether the second shard still counted on its stream when it announced its groups. */
+static bool announces_over_old_link(struct fixture *first, struct fixture *second)
+{
+    uint32_t before = announcements;
+    (void)fitness_after_reconnect(first, FITNESS_FIT);
+    for (int i = 0; announcements == before; i++) {
+        assert_true(i < PATIENCE_TURNS);
+        turn(first);
+        turn(second);
+    }
+    return had_stream_when_announced;
+}
+
+/* Broker 2 loses power, and only shard 0 has noticed that its connection is dead. */
+static void test_every_shard_forgets_a_replaced_process_before_it_announces(void **state)
+{
+    (void)state;
+    static struct fixture first;
+    static struct fixture second;
+    struct shards *shards = shards_new(2, 1);
+    open_shard(&first, shards, 0);
+    open_shard(&second, shards, 1);
+    assert_true(announces_over_old_link(&first, &second));
+    first.incarnation = fixture_id(1);
+    assert_false(announces_over_old_link(&first, &second));
+    await_close(&second);
+    close_shard(&second);
+    close_shard(&first);
+    shards_free(shards);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -436,6 +495,7 @@ int main(void)
                                         close_all),
         cmocka_unit_test_setup_teardown(test_a_new_link_keeps_only_the_stop_of_the_same_process,
                                         open, close_all),
+        cmocka_unit_test(test_every_shard_forgets_a_replaced_process_before_it_announces),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
