@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "base/memory.h"
 #include "broker/controller/controller_members.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
@@ -22,6 +23,8 @@
 #define ANNOUNCED_NS 2000000000ULL
 /* And other brokers have told within this time whether they reach a silent one. */
 #define LINKS_JUDGED_NS 15000000000ULL
+/* A group that can elect a leader has done so within this time. */
+#define ELECTED_NS 10000000000ULL
 
 enum vote_state { VOTES, IS_BEHIND, IS_CLOSED, IS_FILLING, IS_UNHEARD, IS_LOST };
 
@@ -124,6 +127,22 @@ static bool has_unreached_replica(const struct broker_shard *shard,
     return false;
 }
 
+/* Returns true when the group has lost its leader so recently that an election may be under way. */
+static bool may_be_electing(const struct broker_shard *shard, uint64_t raft_group_id,
+                            struct vote_census_start *start)
+{
+    if (leader_table_last(shard->leaders, raft_group_id, &(uint64_t){0}) == 0) {
+        return false;
+    }
+    uint64_t *end_ns = map_get(&start->electing, raft_group_id);
+    if (end_ns == NULL) {
+        end_ns = memory_allocate(sizeof *end_ns);
+        *end_ns = io_now_ns(shard->loop) + ELECTED_NS;
+        (void)map_put(&start->electing, raft_group_id, end_ns);
+    }
+    return io_now_ns(shard->loop) < *end_ns;
+}
+
 /* Waiting does not help a group without a leader: the next broker may have to be started first. */
 static bool is_behind(const struct broker_shard *shard, const struct cluster_partition *partition,
                       struct vote_census_start *start)
@@ -136,8 +155,10 @@ static bool is_behind(const struct broker_shard *shard, const struct cluster_par
     }
     if (replica_leadership(group).leader == 0) {
         return io_now_ns(shard->loop) < shard->metadata_loaded_ns + ANNOUNCED_NS ||
+               may_be_electing(shard, raft_group_id, start) ||
                has_unreached_replica(shard, partition);
     }
+    memory_free(map_take(&start->electing, raft_group_id));
     const struct leader_in_sync in_sync = leader_table_in_sync(shard->leaders, raft_group_id);
     if (!array_has_id(in_sync.broker_ids, in_sync.count, shard->broker_id) ||
         !replica_group_has_reached_term(group)) {

@@ -50,7 +50,8 @@ struct vote_census {
 struct vote_census_start {
     uint64_t first_new_group_id; /* newer partitions do not count while they start */
     struct map behind;           /* groups whose replica here has not been in sync since */
-    struct map moving; /* groups in which a reassignment added or removed a replica here */
+    struct map electing; /* of these, the ones that lost their leader -> uint64_t deadline */
+    struct map moving;   /* groups in which a reassignment added or removed a replica here */
 };
 
 void vote_census_begin(struct vote_census_start *start, const struct broker_shard *shard);
