@@ -6,7 +6,6 @@
 
 #include "base/array.h"
 #include "base/assert.h"
-#include "base/memory.h"
 #include "broker/controller/controller_members.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
@@ -129,18 +128,15 @@ static bool has_unreached_replica(const struct broker_shard *shard,
 
 /* Returns true when the group has lost its leader so recently that an election may be under way. */
 static bool may_be_electing(const struct broker_shard *shard, uint64_t raft_group_id,
-                            struct vote_census_start *start)
+                            uint64_t *election_end_ns)
 {
     if (leader_table_last(shard->leaders, raft_group_id, &(uint64_t){0}) == 0) {
         return false;
     }
-    uint64_t *end_ns = map_get(&start->electing, raft_group_id);
-    if (end_ns == NULL) {
-        end_ns = memory_allocate(sizeof *end_ns);
-        *end_ns = io_now_ns(shard->loop) + ELECTED_NS;
-        (void)map_put(&start->electing, raft_group_id, end_ns);
+    if (*election_end_ns == 0) {
+        *election_end_ns = io_now_ns(shard->loop) + ELECTED_NS;
     }
-    return io_now_ns(shard->loop) < *end_ns;
+    return io_now_ns(shard->loop) < *election_end_ns;
 }
 
 /* Waiting does not help a group without a leader: the next broker may have to be started first. */
@@ -149,16 +145,16 @@ static bool is_behind(const struct broker_shard *shard, const struct cluster_par
 {
     uint64_t raft_group_id = partition->raft_group_id;
     const struct replica_group *group = replica_group_find(shard->replicas, raft_group_id);
-    if (group == NULL || !replica_group_is_voter(group) ||
-        map_get(&start->behind, raft_group_id) == NULL) {
+    uint64_t *election_end_ns = map_get(&start->behind, raft_group_id);
+    if (group == NULL || !replica_group_is_voter(group) || election_end_ns == NULL) {
         return false;
     }
     if (replica_leadership(group).leader == 0) {
         return io_now_ns(shard->loop) < shard->metadata_loaded_ns + ANNOUNCED_NS ||
-               may_be_electing(shard, raft_group_id, start) ||
+               may_be_electing(shard, raft_group_id, election_end_ns) ||
                has_unreached_replica(shard, partition);
     }
-    memory_free(map_take(&start->electing, raft_group_id));
+    *election_end_ns = 0;
     const struct leader_in_sync in_sync = leader_table_in_sync(shard->leaders, raft_group_id);
     if (!array_has_id(in_sync.broker_ids, in_sync.count, shard->broker_id) ||
         !replica_group_has_reached_term(group)) {
@@ -268,10 +264,13 @@ void vote_census_begin(struct vote_census_start *start, const struct broker_shar
             uint32_t place = 0;
             if (is_on_shard(shard, partition, &place) && partition->replica_count > 1) {
                 bool is_settled = partition->states[place] == CLUSTER_REPLICA_SETTLED;
-                (void)map_put(is_settled ? &start->behind : &start->moving,
-                              partition->raft_group_id, start);
-                if (partition->states[place] == CLUSTER_REPLICA_REMOVING) { /* it may still vote */
-                    (void)map_put(&start->behind, partition->raft_group_id, start);
+                if (!is_settled) {
+                    (void)map_put(&start->moving, partition->raft_group_id, start);
+                }
+                /* A replica that is being removed may still vote. */
+                if (is_settled || partition->states[place] == CLUSTER_REPLICA_REMOVING) {
+                    (void)map_put(&start->behind, partition->raft_group_id,
+                                  arena_allocate(&start->deadlines, sizeof(uint64_t)));
                 }
             }
         }

@@ -18,6 +18,7 @@
 #ifndef BROKER_RECONCILE_VOTE_CENSUS_H
 #define BROKER_RECONCILE_VOTE_CENSUS_H
 
+#include "base/arena.h"
 #include "base/map.h"
 #include "cluster/cluster.h"
 #include "replica/replica.h"
@@ -49,9 +50,11 @@ struct vote_census {
 /* The metadata of a shard when this process loaded it; zeroed until then. */
 struct vote_census_start {
     uint64_t first_new_group_id; /* newer partitions do not count while they start */
-    struct map behind;           /* groups whose replica here has not been in sync since */
-    struct map electing; /* of these, the ones that lost their leader -> uint64_t deadline */
-    struct map moving;   /* groups in which a reassignment added or removed a replica here */
+    /* Groups whose replica here has not been in sync since.  The value is the deadline of the
+     * group's election, or 0 while it has a leader. */
+    struct map behind;
+    struct arena deadlines;
+    struct map moving; /* groups in which a reassignment added or removed a replica here */
 };
 
 void vote_census_begin(struct vote_census_start *start, const struct broker_shard *shard);

@@ -222,13 +222,13 @@ static void vote_watch_new(struct broker_shard *shard)
     watch->shard = shard;
     map_init(&watch->start.moving);
     map_init(&watch->start.behind);
-    map_init(&watch->start.electing);
+    arena_init(&watch->start.deadlines, SIZE_MAX);
     shard->broker->vote_watches[broker_shard_id(shard)] = watch;
 }
 
 static void vote_watch_free(struct broker_shard *shard)
 {
-    map_free_with_values(&watch_of(shard)->start.electing);
+    arena_free(&watch_of(shard)->start.deadlines);
     map_free(&watch_of(shard)->start.moving);
     map_free(&watch_of(shard)->start.behind);
     memory_free(watch_of(shard));
