@@ -55,7 +55,20 @@ def test_an_election_does_not_make_a_broker_ready_that_is_behind(make_cluster):
     restart_with_hanging_log(behind, group, [leader, controller])
     wait_for(lambda: report_of(behind, group).get("leader"), "the replica hears its leader")
     wait_for(lambda: "have not caught up" in reason(behind), "the replica is known to be behind")
-    assert_stays_unready(behind, 2.5)  # in its first two seconds, a broker waits for every leader anyway
     cluster.leader_of("t").kill()
     assert_stays_unready(behind, 1.5)
     behind.kill()
+
+
+def test_a_restarted_broker_waits_for_an_election_but_not_for_a_lost_majority(make_cluster):
+    cluster = make_cluster(tls=False, election_ms=5000).start()
+    controller = cluster.controller()
+    lost, restarted = (broker for broker in cluster.brokers.values() if broker is not controller)
+    create_on(cluster, "t", [lost.number, restarted.number])
+    write(cluster, "t")
+    restarted.kill()
+    lost.kill()
+    began = time.monotonic()
+    restarted.start()
+    wait_for(restarted.is_ready, "the broker gives up on the election", seconds=90)
+    assert time.monotonic() - began >= 20

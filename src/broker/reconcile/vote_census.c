@@ -18,12 +18,12 @@
 #include <stdio.h>
 #include <string.h>
 
-/* After the metadata is loaded, leaders have announced their groups within this time. */
-#define ANNOUNCED_NS 2000000000ULL
-/* And other brokers have told within this time whether they reach a silent one. */
+/* After the metadata is loaded, other brokers tell within this time whether they reach a silent
+ * one. */
 #define LINKS_JUDGED_NS 15000000000ULL
-/* A group that can elect a leader has done so within this time. */
-#define ELECTED_NS 10000000000ULL
+/* A group that can elect a leader has done so within the longer of these times. */
+#define ELECTED_MS_MIN 10000u
+#define ELECTED_ELECTION_TIMEOUTS 4u
 
 enum vote_state { VOTES, IS_BEHIND, IS_CLOSED, IS_FILLING, IS_UNHEARD, IS_LOST };
 
@@ -126,15 +126,13 @@ static bool has_unreached_replica(const struct broker_shard *shard,
     return false;
 }
 
-/* Returns true when the group has lost its leader so recently that an election may be under way. */
-static bool may_be_electing(const struct broker_shard *shard, uint64_t raft_group_id,
-                            uint64_t *election_end_ns)
+/* Returns true while an election may be under way in a group whose replica here knows no leader. */
+static bool may_be_electing(const struct broker_shard *shard, uint64_t *election_end_ns)
 {
-    if (leader_table_last(shard->leaders, raft_group_id, &(uint64_t){0}) == 0) {
-        return false;
-    }
     if (*election_end_ns == 0) {
-        *election_end_ns = io_now_ns(shard->loop) + ELECTED_NS;
+        uint32_t ms = ELECTED_ELECTION_TIMEOUTS * shard->config->election_ms;
+        ms = ms > ELECTED_MS_MIN ? ms : ELECTED_MS_MIN;
+        *election_end_ns = io_now_ns(shard->loop) + ms * 1000000ULL;
     }
     return io_now_ns(shard->loop) < *election_end_ns;
 }
@@ -150,9 +148,7 @@ static bool is_behind(const struct broker_shard *shard, const struct cluster_par
         return false;
     }
     if (replica_leadership(group).leader == 0) {
-        return io_now_ns(shard->loop) < shard->metadata_loaded_ns + ANNOUNCED_NS ||
-               may_be_electing(shard, raft_group_id, election_end_ns) ||
-               has_unreached_replica(shard, partition);
+        return may_be_electing(shard, election_end_ns) || has_unreached_replica(shard, partition);
     }
     *election_end_ns = 0;
     const struct leader_in_sync in_sync = leader_table_in_sync(shard->leaders, raft_group_id);
