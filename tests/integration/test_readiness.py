@@ -4,6 +4,7 @@ import signal
 import time
 import urllib.error
 
+import pytest
 from cluster import wait_for
 from disk import Disk
 from operating import create_on, write
@@ -60,8 +61,10 @@ def test_an_election_does_not_make_a_broker_ready_that_is_behind(make_cluster):
     behind.kill()
 
 
-def test_a_restarted_broker_waits_for_an_election_but_not_for_a_lost_majority(make_cluster):
-    cluster = make_cluster(tls=False, election_ms=5000).start()
+@pytest.mark.slow
+@pytest.mark.parametrize(("election_ms", "seconds"), [(1000, 10), (5000, 20)])
+def test_a_restarted_broker_waits_for_an_election_but_not_for_a_lost_majority(make_cluster, election_ms, seconds):
+    cluster = make_cluster(tls=False, election_ms=election_ms).start()
     controller = cluster.controller()
     lost, restarted = (broker for broker in cluster.brokers.values() if broker is not controller)
     create_on(cluster, "t", [lost.number, restarted.number])
@@ -71,4 +74,4 @@ def test_a_restarted_broker_waits_for_an_election_but_not_for_a_lost_majority(ma
     began = time.monotonic()
     restarted.start()
     wait_for(restarted.is_ready, "the broker gives up on the election", seconds=90)
-    assert time.monotonic() - began >= 20
+    assert time.monotonic() - began >= seconds
