@@ -17,6 +17,8 @@ from .base import CONFIG, Scenario
 
 WORDS = 7
 APPLICATION_SECONDS = 3 * PATIENCE_SECONDS
+FREEZE_STEPS = 200
+FREEZE_STEP_SECONDS = 0.001
 # A new worker takes over as soon as the session of the killed one has ended.
 WORKER = {"scheduled.rebalance.max.delay.ms": 0, "offset.storage.partitions": 3, "status.storage.partitions": 1,
           "plugin.discovery": "service_load", "exactly.once.source.support": "enabled"}
@@ -87,14 +89,16 @@ class Application(Scenario):
         return any(self.has_open_transaction(self.output, partition) for partition in range(self.partitions))
 
     def freeze_in_transaction(self):
-        """Stops the process and returns true if it has a transaction open; else lets it run."""
-        if not any(self.is_in_transaction() for _ in range(10)):
-            return False
-        self.process.send_signal(signal.SIGSTOP)
-        time.sleep(0.5)  # a commit may be on its way
-        if self.is_in_transaction():
-            return True
-        self.process.send_signal(signal.SIGCONT)
+        """Stops the process and returns true if it has a transaction open; else lets it run.
+        Connect keeps a transaction open for only milliseconds, so the process advances in steps that are shorter."""
+        for _ in range(FREEZE_STEPS):
+            self.process.send_signal(signal.SIGSTOP)
+            if self.is_in_transaction():
+                time.sleep(0.5)  # a commit may be on its way
+                if self.is_in_transaction():
+                    return True
+            self.process.send_signal(signal.SIGCONT)
+            time.sleep(FREEZE_STEP_SECONDS)
         return False
 
     def count_aborted(self):
