@@ -8,6 +8,7 @@ DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
 PAGE, ALL_RESULTS, PLOT = DOCS / "PERFORMANCE.md", DOCS / "reference/BENCHMARKS.md", DOCS / "pictures/benchmark.svg"
 SYSTEMS = (OURS, "Kafka")
 CEILING, PART_LOAD = "lasting ceiling, 100 B in 16 KB batches", "lasting, 12 partitions, 60 MB/s of 1 KiB, linger 5 ms"
+SINGLE_MESSAGES = "lasting, one broker, 1,000 messages/s"
 DISK_BYTES = "bytes to disk for a byte of a replica"
 PLOTTED = {"three brokers: MB/s": (CEILING, "MB/s"),
            "three brokers: processor seconds per GB": (CEILING, "CPU s a GB"),
@@ -15,10 +16,11 @@ PLOTTED = {"three brokers: MB/s": (CEILING, "MB/s"),
            "at 60 MB/s: bytes to disk per byte": (PART_LOAD, DISK_BYTES)}
 FIGURES = PLOTTED | {
     "at 20 MB/s over 100 partitions: bytes to disk per byte": ("lasting, 100 partitions, 20 MB/s of 1 KiB, linger 5 ms", DISK_BYTES),
+    "at 1,000 messages/s: bytes to disk per byte": (SINGLE_MESSAGES, DISK_BYTES),
     "at 60 MB/s: disk writes per second": (PART_LOAD, "write requests/s"),
     "at 60 MB/s: p99 latency, ms": (PART_LOAD, "p99 ms"),
-    "at 1,000 messages/s: median latency, ms": ("lasting, one broker, 1,000 messages/s", "p50 ms"),
-    "at 1,000 messages/s: p99 latency, ms": ("lasting, one broker, 1,000 messages/s", "p99 ms"),
+    "at 1,000 messages/s: median latency, ms": (SINGLE_MESSAGES, "p50 ms"),
+    "at 1,000 messages/s: p99 latency, ms": (SINGLE_MESSAGES, "p99 ms"),
     "pause after `kill -9` of a leader, s": ("kill -9 of the leader", "s until the next acknowledgement"),
     "from the start to the first acknowledgement, s": ("a new broker", "s until the first acknowledgement"),
     "memory of a new broker, MB": ("a new broker", "MB")}
