@@ -40,7 +40,8 @@ enum cluster_feature {
 #define CLUSTER_LEVEL_FOUNDING_ID 14     /* a random id beside a chosen cluster id */
 #define CLUSTER_LEVEL_GENERATIONS 15     /* of a data directory, one for each other broker */
 #define CLUSTER_LEVEL_WITNESSES 16       /* the same, one for each other data directory */
-#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_WITNESSES
+#define CLUSTER_LEVEL_SAFE_DEFAULTS 17   /* see docs/internals/design/formats.md */
+#define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_SAFE_DEFAULTS
 
 /* The levels of the other features mean what they mean in Kafka. */
 #define CLUSTER_GROUP_CONSUMER_PROTOCOL 1      /* KIP-848 */

@@ -5,7 +5,7 @@ from cluster import wait_for
 from messages import Client
 
 FEATURE = "flotilla.version"
-NEWEST = 16
+NEWEST = 17
 
 
 def level_of(broker):

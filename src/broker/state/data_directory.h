@@ -50,7 +50,8 @@
 #define DATA_FORMAT_FOUNDING_ID 14     /* a new version of a controller record */
 #define DATA_FORMAT_GENERATIONS 15     /* a generation for each other broker */
 #define DATA_FORMAT_WITNESSES 16       /* a generation for each other data directory */
-#define DATA_FORMAT_NEWEST DATA_FORMAT_WITNESSES
+#define DATA_FORMAT_SAFE_DEFAULTS 17   /* logs and snapshots hold new records */
+#define DATA_FORMAT_NEWEST DATA_FORMAT_SAFE_DEFAULTS
 
 /* A broker that founded the controller group, with the directory that it had then. */
 struct data_directory_founder {
