@@ -29,7 +29,8 @@ EDITED_SCRIPTS = {
 USER_PATHS = (*USER_FOLDERS, "etc/confluent/docker", *EDITED_SCRIPTS)
 SCRIPTS = {
     "usr/local/bin/flotilla-start": "flotilla-start", "usr/local/bin/flotilla-health": "flotilla-health",
-    **{f"usr/share/flotilla/{name}": name for name in ("kafka-run", "kafka-tools", "start-configs", "start-volumes")},
+    **{f"usr/share/flotilla/{name}": name
+       for name in ("kafka-run", "kafka-tools", "start-broker", "start-configs", "start-volumes")},
     **EDITED_SCRIPTS,
 }
 KAFKA_PLACES = ("usr/bin/kafka-{}", "usr/bin/kafka-{}.sh", "opt/kafka/bin/kafka-{}.sh", "opt/bitnami/kafka/bin/kafka-{}.sh")

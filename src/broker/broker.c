@@ -25,6 +25,7 @@
 #include "broker/coordinator/share_host.h"
 #include "broker/coordinator/txn_message.h"
 #include "broker/fault/fault_rule.h"
+#include "broker/first_start.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/peer/generation_store.h"
 #include "broker/peer/given_up_directories.h"
@@ -150,10 +151,13 @@ static bool prepare(struct broker *broker, char *error, size_t error_size)
     io_random_secure(loop, &secret, sizeof secret);
     broker->quota_ledger = quota_ledger_new(secret);
     struct uuid fresh_directory_id = random_uuid(loop);
-    if (!data_directory_open(&broker->directory, config, &fresh_directory_id, &broker->incarnation,
+    if (!first_start_check_place(config->data_directory, error, error_size) ||
+        !first_start_is_past_or_allowed(config->data_directory, error, error_size) ||
+        !data_directory_open(&broker->directory, config, &fresh_directory_id, &broker->incarnation,
                              error, error_size)) {
         return false;
     }
+    first_start_end(config->data_directory);
     bool is_told = cluster_directory_take(
         &broker->own_directory, &broker->directory.id, (int64_t)broker->directory.first_start,
         broker->directory.starts, (int32_t)broker->directory.start_count);

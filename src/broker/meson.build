@@ -1,6 +1,7 @@
 # The broker, in folders of which each includes only those before it (docs/internals/ARCHITECTURE.md).
 broker_sources = files(
   'broker.c',
+  'first_start.c',
   'partition_feature_table.c',
   'shard_end.c',
   'shard_format.c',

@@ -6,8 +6,10 @@
 
 #include "auth/principal_rules.h"
 #include "base/memory.h"
+#include "base/trace.h"
 #include "broker/config/config_table.h"
 #include "broker/controller/first_admin.h"
+#include "broker/first_start.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/peer/peer_guard.h"
 #include "broker/state/archive_store.h"
@@ -73,6 +75,18 @@ static void check_first_admin(const struct broker_config *config, struct io_loop
     memory_free(admin);
 }
 
+/* An empty directory is no fault of the config: operators check a config before --init. */
+static void check_data_directory(const struct broker_config *config, struct config_faults *faults)
+{
+    char error[CONFIG_FAULT_BYTES_MAX];
+    if (!first_start_check_place(config->data_directory, error, sizeof error) ||
+        !data_directory_check(config, error, sizeof error)) {
+        config_faults_add(faults, "%s", error);
+    } else if (!first_start_is_past_or_allowed(config->data_directory, error, sizeof error)) {
+        trace_warn("%s", error);
+    }
+}
+
 void start_check(const struct broker_config *config, struct config_faults *faults)
 {
     char error[CONFIG_FAULT_BYTES_MAX];
@@ -90,8 +104,8 @@ void start_check(const struct broker_config *config, struct config_faults *fault
     if (!archive_store_prepare(config, error, sizeof error)) {
         config_faults_add(faults, "%s", error);
     }
-    if (!data_directory_check(config, error, sizeof error)) {
-        config_faults_add(faults, "%s", error);
+    if (*config->data_directory != 0) {
+        check_data_directory(config, faults);
     }
     broker_config_warn(config);
 }

@@ -11,12 +11,10 @@
 #include "daemon/config_sources.h"
 #include "daemon/confinement.h"
 #include "io/address.h"
-#include "io/sandbox.h"
 
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -38,24 +36,19 @@ static void print_warning(enum trace_level level, const char *line, void *contex
 static void become_owner_of_data(const char *directory, const char *path,
                                  struct config_faults *faults)
 {
-    struct stat status;
-    if (geteuid() != 0 || stat(directory, &status) != 0 || status.st_uid == 0) {
+    const char *owner = confinement_become_owner(directory);
+    if (owner == NULL) {
         return;
     }
-    const struct passwd *owner = getpwuid(status.st_uid);
-    if (owner == NULL || io_sandbox_become_user(owner->pw_name, false) != 0) {
-        return;
-    }
-    fprintf(stderr, "flotillad: checking as user %s, who owns the data directory\n",
-            owner->pw_name);
+    fprintf(stderr, "flotillad: checking as user %s, who owns the data directory\n", owner);
     /* Any other file may be a draft that is copied there later. */
     if (path != NULL && strcmp(path, CONFIG_SERVICE_PATH) == 0 && access(path, R_OK) != 0) {
         config_faults_add(faults, "%s: %s: let user %s read the file", path, strerror(errno),
-                          owner->pw_name);
+                          owner);
     }
 }
 
-/* The broker makes a missing data directory, but not its parent: that may be a disk which is not
+/* --init makes a missing data directory, but not its parent: that may be a disk which is not
  * mounted. */
 static void check_data_access(const char *directory, struct config_faults *faults)
 {
@@ -165,7 +158,9 @@ void config_check(const struct broker_config *config, const char *path,
     for (size_t i = 0; i < config->listener_count; i++) {
         check_address(config, &config->listeners[i], faults);
     }
-    check_data_access(config->data_directory, faults);
+    if (*config->data_directory != 0) {
+        check_data_access(config->data_directory, faults);
+    }
     start_check(config, faults);
     if (config->admin_port != 0) {
         check_admin_port(config, faults);

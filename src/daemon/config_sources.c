@@ -127,7 +127,7 @@ static struct setting take_flag(char *const **next)
     const char *following = **next;
     bool is_complete = flag.value != NULL || following == NULL || flag.name[0] != '-' ||
                        is_named(&flag, "--dev") || is_named(&flag, "--environment") ||
-                       is_named(&flag, "--kafka-environment") ||
+                       is_named(&flag, "--kafka-environment") || is_named(&flag, "--init") ||
                        (is_named(&flag, "--check") && following[0] == '-');
     if (!is_complete) {
         flag.value = *(*next)++;
@@ -144,6 +144,8 @@ static bool note_source(struct config_sources *sources, const struct setting *fl
         sources->reads_environment = true;
     } else if (is_named(flag, "--kafka-environment") && flag->value == NULL) {
         sources->reads_kafka_environment = true;
+    } else if (is_named(flag, "--init") && flag->value == NULL) {
+        sources->is_init = true;
     } else if (is_named(flag, "--config") && flag->value != NULL) {
         sources->path = flag->value;
     } else if (is_named(flag, "--check")) {
@@ -184,7 +186,7 @@ static bool find_sources(struct config_sources *sources, char *const *arguments)
         return sources->path == NULL;
     }
     bool reads_variables = sources->reads_environment || sources->reads_kafka_environment;
-    if (sources->is_check && sources->path == NULL && !reads_variables) {
+    if ((sources->is_check || sources->is_init) && sources->path == NULL && !reads_variables) {
         sources->path = CONFIG_SERVICE_PATH;
     }
     return sources->path != NULL || reads_variables;
@@ -202,6 +204,8 @@ bool config_sources_read(struct config_sources *sources, char *const *arguments,
     }
     if (sources->is_dev) {
         config_text_read(config, config_row_find("console_open_changes"), "--dev", "true", faults);
+        config_text_read(config, config_row_find("data_directory"), "--dev", CONFIG_DEV_DIRECTORY,
+                         faults);
     }
     if (sources->reads_kafka_environment) {
         kafka_environment_read(environ, resolve_host, config, &sources->kafka_notes, faults);
@@ -216,5 +220,14 @@ bool config_sources_read(struct config_sources *sources, char *const *arguments,
         }
     }
     broker_config_finish_with_faults(config, faults);
+    /* With a default, a config that a failed template has left empty would start another cluster.
+     */
+    if (*config->data_directory == 0) {
+        config_faults_add(faults, "data_directory is missing: name the directory for this broker's "
+                                  "data in the config");
+    }
+    if (sources->is_check && sources->is_init) {
+        config_faults_add(faults, "--check changes nothing, so it does not go with --init");
+    }
     return true;
 }

@@ -12,6 +12,7 @@
 #include "daemon/kafka_environment.h"
 
 #define CONFIG_SERVICE_PATH "/etc/flotilla/flotilla.yaml"
+#define CONFIG_DEV_DIRECTORY "./flotilla-data"
 #define CONFIG_VARIABLE_PREFIX "FLOTILLAD_"
 
 /* The flags that are no keys. */
@@ -21,6 +22,7 @@ struct config_sources {
     bool reads_environment;
     bool reads_kafka_environment;
     bool is_check;
+    bool is_init;
     struct kafka_environment_notes kafka_notes;
 };
 

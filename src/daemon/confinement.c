@@ -11,9 +11,11 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define FIRST_UNPRIVILEGED_PORT 1024
 
@@ -92,7 +94,7 @@ static void allow_data(struct io_sandbox_paths *paths, const char *directory)
 {
     char groups[PATH_MAX];
     snprintf(groups, sizeof groups, "%s/groups", directory);
-    (void)io_directory_make(directory);
+    (void)io_directory_make(directory); /* for --dev, which prepares it inside the sandbox */
     io_sandbox_allow(paths, directory, IO_SANDBOX_WRITE);
     (void)io_directory_list(directory, allow_if_link, &(struct link_search){paths, directory});
     (void)io_directory_list(groups, allow_if_link, &(struct link_search){paths, groups});
@@ -125,6 +127,17 @@ bool confinement_become_user(const struct broker_config *config, char *problem, 
                                     : strerror(-result));
     }
     return result == 0;
+}
+
+const char *confinement_become_owner(const char *path)
+{
+    struct stat status;
+    if (geteuid() != 0 || stat(path, &status) != 0 || status.st_uid == 0) {
+        return NULL;
+    }
+    const struct passwd *owner = getpwuid(status.st_uid);
+    return owner != NULL && io_sandbox_become_user(owner->pw_name, false) == 0 ? owner->pw_name
+                                                                               : NULL;
 }
 
 static bool succeeds(int result, const char *step, char *problem, size_t problem_size)

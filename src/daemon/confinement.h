@@ -22,4 +22,8 @@ enum confinement_result confinement_enter(const struct broker_config *config, ch
 bool confinement_become_user(const struct broker_config *config, char *problem,
                              size_t problem_size);
 
+/* Makes a process of root the owner of the file, and returns that user's name.  Returns NULL when
+ * the process stays what it is. */
+const char *confinement_become_owner(const char *path);
+
 #endif

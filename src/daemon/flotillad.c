@@ -3,8 +3,8 @@
  * flotillad.c -- the broker's main: reads flags and config file, and runs a broker until a signal.
  *
  * Exit status: 0 after a signal, or when the broker has left the cluster; 2 when it refused to
- * start (wrong flag, wrong config, busy port, data of another broker); 1 when a listener's address
- * is not there yet.  broker_end.h explains the other causes of 1, and 3.
+ * start (wrong flag, wrong config, busy port, empty data directory, data of another broker); 1 when
+ * a listener's address is not there yet.  broker_end.h explains the other causes of 1, and 3.
  */
 #include "admin/admin.h"
 #include "base/hash.h"
@@ -12,12 +12,14 @@
 #include "base/version.h"
 #include "broker/broker.h"
 #include "broker/config/memory_budget.h"
+#include "broker/first_start.h"
 #include "broker/state/archive_store.h"
 #include "broker/state/broker_end.h"
 #include "daemon/config_check.h"
 #include "daemon/config_sources.h"
 #include "daemon/confinement.h"
 #include "daemon/flotillad_help.h"
+#include "daemon/init_command.h"
 #include "daemon/log_sink.h"
 #include "daemon/ready_line.h"
 #include "daemon/service_manager.h"
@@ -154,6 +156,10 @@ static int run(const struct broker_config *config, const struct config_sources *
                struct log_sink *sink)
 {
     char error[512];
+    if (sources->is_dev &&
+        first_start_allow(config->data_directory, error, sizeof error) == FIRST_START_FAILED) {
+        return refuse_start(sink, error);
+    }
     struct broker *broker = broker_start(config, error, sizeof error);
     if (broker == NULL) {
         return refuse_start(sink, error);
@@ -287,6 +293,8 @@ int main(int count, char **arguments)
     } else if (sources.is_check) {
         printf("The config of broker %u of cluster %s has no faults.\n", config.broker_id,
                config.cluster_name);
+    } else if (sources.is_init) {
+        status = init_command_run(&config) ? 0 : EXIT_REFUSED;
     } else if (lacks_address(&config)) {
         status = EXIT_TRY_AGAIN;
     } else {

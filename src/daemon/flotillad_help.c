@@ -23,6 +23,7 @@ static const char *const usages[] = {
     "flotillad --kafka-environment [--environment] [--KEY VALUE ...]",
     "flotillad --dev [--KEY VALUE ...]",
     "flotillad --check [FILE]",
+    "flotillad --init [--config FILE]",
 };
 
 static const struct {
@@ -35,8 +36,9 @@ static const struct {
      "read keys from variables: " CONFIG_VARIABLE_PREFIX "BROKER_ID sets broker_id"},
     {"--kafka-environment", "",
      "read the variables of Kafka's images: KAFKA_NODE_ID, KAFKA_LISTENERS, ..."},
-    {"--dev", "", "one broker on 127.0.0.1:9092, data in ./flotilla-data"},
+    {"--dev", "", "one broker on 127.0.0.1:9092, data in " CONFIG_DEV_DIRECTORY},
     {"--check", "[FILE]", "list the faults of a config (default: " CONFIG_SERVICE_PATH ")"},
+    {"--init", "", "prepare a new data directory and end; a used one stays as it is"},
     {"--completion", "SHELL", "print the completion script for bash, zsh or fish"},
     {"--version", "", "print the version"},
     {"--help", "", "print all flags and keys"},
@@ -137,11 +139,11 @@ static void print_manual(void)
               "The broker loads renewed certificates. The config is not read again.");
     roff_section("EXIT STATUS");
     roff_item("0", NULL,
-              "The broker was stopped or has left the cluster, or --check found no fault.");
+              "The broker was stopped or has left the cluster, or --check or --init succeeded.");
     roff_item("1", NULL,
               "The broker could not go on safely, or the machine lacks the address of a listener. "
               "A new start may help.");
-    roff_item("2", NULL, "The broker refused to start, or --check found a fault.");
+    roff_item("2", NULL, "The broker refused to start, --check found a fault, or --init failed.");
     roff_item("3", NULL,
               "The broker has given up: every new start would end the same way. The log says what "
               "to do.");

@@ -7,6 +7,7 @@ flotillad_sources = help_sources + kafka_environment_sources + files(
   'confinement.c',
   'flotillad.c',
   'flotillad_help.c',
+  'init_command.c',
   'kafka_config_page.c',
   'log_sink.c',
   'ready_line.c',

@@ -248,6 +248,13 @@ class Flotilla(KafkaSpeaker):
                          "peer_tls_certificate": self.directory / f"broker{number}.pem"}
             (self.directory / f"{number}.yaml").write_text("".join(f"{key}: {value}\n" for key, value in keys.items()))
 
+    def start(self) -> Self:
+        for number in self.addresses:
+            if not (self.directory / f"data{number}" / "meta").exists():
+                # An older baseline refuses the flag, and needs none.
+                subprocess.run([*self.command(number), "--init"], cwd=self.directory, capture_output=True, check=False)
+        return super().start()
+
     def configure(self, name: str, value: int) -> None:
         for path in self.directory.glob("*.yaml"):
             path.write_text(f"{path.read_text()}{name.replace('.', '_')}: {value}\n")

@@ -44,6 +44,7 @@ def test_the_programs_for_arm64_serve_a_client_of_this_machine(engine, tmp_path)
     assert engine.run(*under_qemu("bash", "-c", "echo $HOSTTYPE")) == "aarch64"
     assert engine.run(*under_qemu("busybox", "uname", "-m")) == "aarch64"
     variables = {"KAFKA_LISTENERS": "PLAINTEXT://127.0.0.1:9092", "KAFKA_LOG_DIRS": str(tmp_path / "data")}
+    subprocess.run(under_qemu("flotillad", "--kafka-environment", "--init"), env=variables | {"PATH": os.defpath}, check=True)
     with engine.network(), open(tmp_path / "output", "w") as output:
         broker = subprocess.Popen(under_qemu("flotillad", "--kafka-environment"), env=variables | {"PATH": os.defpath},
                                   stdout=output)

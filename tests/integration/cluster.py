@@ -84,6 +84,13 @@ def wait_for(condition, what, seconds=None, pause_seconds=0.02):
         time.sleep(pause_seconds)
 
 
+def new_data_flags(folder):
+    """Prepares a data directory in the folder, and returns the flags that give it to a broker."""
+    flags = ["--data-directory", pathlib.Path(folder) / "data"]
+    subprocess.run([BUILD / "flotillad", "--environment", *flags, "--init"], check=True, stdout=subprocess.DEVNULL)
+    return flags
+
+
 class Loopback:
     """Puts all brokers at one address, told apart by their ports."""
 
@@ -113,6 +120,7 @@ class Broker:
         self.process = None
         self.extra = {}  # config keys of this broker alone
         self.environment = {}  # environment variables of this broker alone
+        self.initializes = True  # False: start() runs no --init, so an empty data directory is an accident
         self.is_wanted = False  # True between start() and kill() or stop()
         stalls.WATCH.add(self)
 
@@ -147,9 +155,23 @@ class Broker:
         }
         self.config_path.write_text("".join(f"{key}: {value}\n" for key, value in keys.items()))
 
+    def init(self):
+        """Runs --init, and returns the finished process."""
+        self.write_config()
+        return subprocess.run([*self.cluster.place.prefix(self.number), self.program, "--config", self.config_path, "--init"],
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_SECONDS, check=False)
+
+    def prepare(self):
+        """Writes the config, and prepares a new data directory. An older build refuses --init and needs none, and the
+        start reports every other fault."""
+        if self.initializes and not os.path.exists(self.directory / "meta"):
+            self.init()
+        else:
+            self.write_config()
+
     def start(self):
         assert self.process is None or self.process.poll() is not None
-        self.write_config()
+        self.prepare()
         with open(self.log_path, "ab") as log:
             # Each program of the line replaces itself with the next one, so the process becomes the broker.
             command = [*self.cluster.place.prefix(self.number), "env",

@@ -15,7 +15,7 @@ FREE_PORTS = {f"FLOTILLAD_{name}_LISTENER": "127.0.0.1:0" for name in ("KAFKA", 
 
 
 def check(directory, text, *flags, **variables):
-    (directory / "c.yaml").write_text(text)
+    (directory / "c.yaml").write_text(text if "data_directory" in text else f"{text}\ndata_directory: data\n")
     return subprocess.run([BUILD / "flotillad", "--check", "c.yaml", *flags], cwd=directory, text=True, check=False,
                           capture_output=True, timeout=PATIENCE_SECONDS, env=os.environ | variables)
 
@@ -101,8 +101,9 @@ def test_a_broker_notifies_its_manager_and_can_be_checked_while_it_runs(tmp_path
         name = f"@{folder}" if is_abstract else f"{folder}/socket"
         manager.bind(name.replace("@", "\0"))
         manager.settimeout(PATIENCE_SECONDS)
-        with subprocess.Popen([BUILD / "flotillad", "--environment"], cwd=tmp_path,
-                              env=os.environ | FREE_PORTS | {"NOTIFY_SOCKET": name}) as broker:
+        command = [BUILD / "flotillad", "--environment", "--data-directory", "data"]
+        subprocess.run([*command, "--init"], cwd=tmp_path, check=True)
+        with subprocess.Popen(command, cwd=tmp_path, env=os.environ | FREE_PORTS | {"NOTIFY_SOCKET": name}) as broker:
             try:
                 assert manager.recv(100) == b"READY=1"
                 assert check(tmp_path, "").returncode == 0
@@ -116,7 +117,7 @@ def test_a_broker_notifies_its_manager_and_can_be_checked_while_it_runs(tmp_path
 
 @pytest.mark.parametrize(("path", "fault"), [("missing/data", "missing does not exist"), ("~/data", "only a shell knows ~"),
                                              ("link", "link does not exist"), ("d1,d2", "looks like a list")])
-def test_the_check_refuses_a_data_directory_that_the_start_cannot_make(tmp_path, path, fault):
+def test_the_check_refuses_a_data_directory_that_init_cannot_make(tmp_path, path, fault):
     (tmp_path / "link").symlink_to("nowhere")
     assert fault in faults(tmp_path, f"data_directory: {path}")
     assert check(tmp_path, "data_directory: new/").returncode == 0
@@ -136,8 +137,9 @@ def test_a_peer_listener_that_the_other_brokers_cannot_reach_is_named(tmp_path):
 def test_kafkas_variables_start_a_broker_that_says_when_it_is_ready(tmp_path):
     variables = {"KAFKA_NODE_ID": "0", "KAFKA_LISTENERS": "PLAINTEXT://127.0.0.1:0", "KAFKA_LOG_DIRS": "data",
                  "KAFKA_HEAP_OPTS": "-Xmx1g", "FLOTILLAD_SHARDS": "1", "FLOTILLAD_LOG_LEVEL": "WARNING"}
-    with subprocess.Popen([BUILD / "flotillad", "--kafka-environment", "--environment"], cwd=tmp_path, text=True,
-                          env=os.environ | FREE_PORTS | variables, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as broker:
+    command, environment = [BUILD / "flotillad", "--kafka-environment", "--environment"], os.environ | FREE_PORTS | variables
+    subprocess.run([*command, "--init"], cwd=tmp_path, env=environment, check=True)
+    with subprocess.Popen(command, cwd=tmp_path, text=True, env=environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as broker:
         try:
             assert select.select([broker.stdout], [], [], PATIENCE_SECONDS)[0]
             assert "[KafkaServer id=1000] started" in broker.stdout.readline()

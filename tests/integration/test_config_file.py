@@ -6,14 +6,15 @@ import subprocess
 import pytest
 from confluent_kafka.admin import AdminClient
 
-from cluster import BUILD, PATIENCE_SECONDS, wait_for
+from cluster import BUILD, PATIENCE_SECONDS, new_data_flags, wait_for
 
 ELSEWHERE = "broker_id: 9\nallow_insecure: true\ncontrollers: [1@127.0.0.1:1]\n"
 
 
 def refusal(path):
-    result = subprocess.run([BUILD / "flotillad", "--config", path], capture_output=True, text=True,
-                            timeout=PATIENCE_SECONDS, cwd=path if path.is_dir() else path.parent)
+    folder = path if path.is_dir() else path.parent
+    result = subprocess.run([BUILD / "flotillad", "--config", path, *new_data_flags(folder)], capture_output=True, text=True,
+                            timeout=PATIENCE_SECONDS, cwd=folder)
     assert result.returncode == 2
     return result.stderr
 

@@ -8,7 +8,7 @@ import time
 import pytest
 
 from certificate_authority import CertificateAuthority
-from cluster import BUILD, PATIENCE_SECONDS, Cluster, wait_for
+from cluster import BUILD, PATIENCE_SECONDS, Cluster, new_data_flags, wait_for
 from messages import Client
 from protocol import frame, request
 from secured import secure
@@ -21,8 +21,8 @@ TLS = "    tls_certificate: a.pem\n    tls_key: a.key\n"
 
 def refusal(directory, text, *flags):
     (directory / "c.yaml").write_text(text)
-    result = subprocess.run([BUILD / "flotillad", "--config", "c.yaml", *flags], cwd=directory, text=True,
-                            capture_output=True, timeout=PATIENCE_SECONDS, check=False)
+    result = subprocess.run([BUILD / "flotillad", "--config", "c.yaml", *new_data_flags(directory), *flags], cwd=directory,
+                            text=True, capture_output=True, timeout=PATIENCE_SECONDS, check=False)
     assert result.returncode == 2, result.stderr
     return result.stderr
 
@@ -70,7 +70,7 @@ def test_an_address_that_is_not_there_yet_asks_for_another_start(make_cluster, k
     broker.start()
     assert broker.ended() == 1
     assert "192.0.2.77 is no IP address of this machine at present" in broker.log()
-    assert not broker.directory.exists()
+    assert not (broker.directory / "meta").exists()
 
 
 def test_the_flag_replaces_the_list_of_the_file(tmp_path):

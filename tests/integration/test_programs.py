@@ -8,7 +8,7 @@ import subprocess
 
 import pytest
 
-from cluster import BUILD, PATIENCE_SECONDS, PortLease, faults_in, wait_for
+from cluster import BUILD, PATIENCE_SECONDS, PortLease, faults_in, new_data_flags, wait_for
 from test_console_routes import ask
 
 
@@ -51,7 +51,7 @@ def flotilla(*arguments):
 def test_a_wrong_config_is_refused_with_the_reason(tmp_path, text, wanted):
     path = tmp_path / "broker.yaml"
     path.write_text(text)
-    result = flotillad("--config", path, cwd=tmp_path)
+    result = flotillad("--config", path, *new_data_flags(tmp_path), cwd=tmp_path)
     assert result.returncode == 2
     assert wanted in result.stderr
     if wanted[0].isdigit():
@@ -226,7 +226,7 @@ def test_foreign_data_is_refused(make_cluster):
     broker = cluster.brokers[1]
     assert broker.stop() == 0
     before = sorted(p for p in broker.directory.rglob("*"))
-    broker.write_config()
+    broker.prepare()
     text = broker.config_path.read_text().replace("broker_id: 1", "broker_id: 2").replace("[1@", "[2@")
     broker.config_path.write_text(text)
     result = flotillad("--config", broker.config_path)
@@ -297,6 +297,6 @@ def test_a_key_that_others_can_read_is_refused(make_cluster):
     cluster = make_cluster()
     (cluster.directory / "certs" / "broker1.key").chmod(0o644)
     broker = cluster.brokers[1]
-    broker.write_config()
+    broker.prepare()
     result = flotillad("--config", broker.config_path)
     assert result.returncode == 2 and "broker1.key" in result.stderr

@@ -97,7 +97,7 @@ def test_a_secured_cluster_in_five_minutes(open_terminal, tmp_path):
     brokers = {n: open_terminal(n, shutil.copytree(tmp_path / "ships" / f"broker{n}", tmp_path / f"machine{n}"))
                for n in BROKERS}
     for broker in brokers.values():
-        broker.type("exec " + start)
+        broker.type(re.sub(r"(.+\n)\Z", r"exec \1", start))
     wait_until_ready(operator, brokers)
 
     as_admin, as_alice = re.split(r"(?=echo )", use)
@@ -137,7 +137,7 @@ def test_the_procedures_of_the_manual_on_its_secured_cluster(open_terminal, tmp_
         (machine / "etc" / "broker.yaml").write_text(on_machine(number, config))
         operator.run(on_machine(number, install))
         terminal = open_terminal(number, machine)
-        terminal.type(f"exec {BUILD}/flotillad --config etc/broker.yaml\n")
+        terminal.type(f"{BUILD}/flotillad --config etc/broker.yaml --init && exec {BUILD}/flotillad --config etc/broker.yaml\n")
         return terminal
 
     prepare, install, config, look = manual("Configure")

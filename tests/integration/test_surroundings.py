@@ -13,7 +13,7 @@ from cluster import BUILD, PATIENCE_SECONDS, wait_for
 
 def start_with_log(broker, log, *flags, **options):
     """Starts the broker with another standard error than its log file."""
-    broker.write_config()
+    broker.prepare()
     broker.process = subprocess.Popen([BUILD / "flotillad", "--config", broker.config_path, *flags],
                                       stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=log, **options)
     broker.is_wanted = True

@@ -112,6 +112,18 @@ def test_messages_outlive_removal_and_purge(server, origin):
     check_messages(server)
 
 
+def test_only_the_first_start_prepares_the_data_directory(server):
+    install(server, "from_tree")
+    server.run("systemctl enable --now flotilla")
+    send_messages(server)
+    server.run("systemctl stop flotilla; mv /var/lib/flotilla /srv/disk")
+    install(server, "from_git")
+    server.run("systemctl start flotilla", status=1)
+    wait_for_log(server, "if its disk is not mounted")
+    server.run("rmdir /var/lib/flotilla; mv /srv/disk /var/lib/flotilla; systemctl start flotilla")
+    check_messages(server)
+
+
 def test_the_service_is_confined_and_lives_through_reload_kill_and_upgrade(server):
     install(server, "from_tree")
     assert server.run("systemd-analyze verify --man=no flotilla.service") == ""
@@ -156,7 +168,7 @@ def test_systemd_does_not_restart_a_broker_that_refuses_or_gives_up(server):
     controllers = ",".join(f"{n}@127.0.0.{n}:19092" for n in (1, 2, 3))
     server.run(f"sed -i 's/shrads.*/controllers: {controllers}/' {CONFIG}; systemctl start flotilla")
     for n in (2, 3):
-        server.run(f"systemd-run flotillad --config {CONFIG} --broker-id {n} --data-directory /srv/{n} "
+        server.run(f"flotillad --init --data-directory /srv/{n}; systemd-run flotillad --config {CONFIG} --broker-id {n} --data-directory /srv/{n} "
                    f"--kafka-listener 127.0.0.{n}:9092 --peer-listener 127.0.0.{n}:19092 "
                    f"--admin-listener 127.0.0.{n}:9644")
     wait_for(lambda: "created" in server.run("flotilla topic create all -r 3", status=None), "three brokers serve")

@@ -249,9 +249,6 @@ static void take_topic_defaults(struct broker_config *config, struct config_faul
 
 static void check_names(const struct broker_config *config, struct config_faults *faults)
 {
-    if (*config->data_directory == 0) {
-        config_faults_add(faults, "data_directory must not be empty");
-    }
     if (*config->cluster_name == 0) {
         config_faults_add(faults, "cluster_name must not be empty");
     } else if (!cluster_name_is_good(config->cluster_name)) {

@@ -44,8 +44,9 @@ static const struct config_row rows[] = {
         "of a cluster that exists."),
     TEXT("rack", rack, "", "broker.rack",
          "Rack or zone of this broker. The replicas of a partition are spread over racks."),
-    PATH("data_directory", data_directory, "./flotilla-data", "log.dirs",
-         "Directory for all data. The running broker locks it."),
+    PATH("data_directory", data_directory, "", "log.dirs",
+         "Directory for all data. Every config must name it. A broker refuses an empty directory "
+         "until flotillad --init has prepared it."),
     UINT("shards", shards, "0", 0, 64, "",
          "Threads that serve requests. 0: one for each processor that the broker may use (affinity "
          "and control groups count), at most 16. Builds without feature level 8 refuse a peer with "

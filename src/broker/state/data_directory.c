@@ -276,47 +276,37 @@ static bool identity_read(struct data_directory *directory, struct identity_file
     return files->meta == -ENOENT;
 }
 
-/* Kafka's log.dirs is a list.  A directory that exists may have any name. */
-static bool is_one_path(const char *path, char *error, size_t error_size)
-{
-    if (strchr(path, ',') == NULL || io_path_exists(path)) {
-        return true;
-    }
-    snprintf(error, error_size,
-             "data_directory: %s looks like a list, but a broker has one directory: name only one, "
-             "or make this one first",
-             path);
-    return false;
-}
-
 static bool has_file(const char *directory, const char *name)
 {
     char path[PATH_BYTES_MAX];
     return path_of(path, directory, name) && io_path_exists(path);
 }
 
-/* Kafka does not start beside foreign folders.  A broker that lives there already keeps its data.
- */
-static bool is_free_of_kafka(const char *path, char *error, size_t error_size)
+static bool note_replica(const char *name, void *context)
 {
-    if (!has_file(path, "meta.properties") || has_file(path, "meta") ||
-        has_file(path, COMMIT_CHECKPOINT_NAME)) {
+    bool *has_replica = context;
+    *has_replica = *has_replica || (name[0] >= '0' && name[0] <= '9');
+    return !*has_replica;
+}
+
+bool data_directory_is_used(const char *directory)
+{
+    char groups[PATH_BYTES_MAX];
+    bool has_replica = false;
+    if (has_file(directory, "meta") || has_file(directory, COMMIT_CHECKPOINT_NAME)) {
         return true;
     }
-    snprintf(error, error_size,
-             "data_directory: %s has meta.properties, so it belongs to Kafka, whose files Flotilla "
-             "cannot read: use an empty directory, and copy the topics with `flotilla mirror`",
-             path);
-    return false;
+    if (path_of(groups, directory, "groups")) {
+        (void)io_directory_list(groups, note_replica, &has_replica);
+    }
+    return has_replica;
 }
 
 bool data_directory_check(const struct broker_config *config, char *error, size_t error_size)
 {
     struct data_directory directory = {.path = config->data_directory};
     struct identity_files files;
-    return is_one_path(directory.path, error, error_size) &&
-           is_free_of_kafka(directory.path, error, error_size) &&
-           identity_read(&directory, &files, config, error, error_size);
+    return identity_read(&directory, &files, config, error, error_size);
 }
 
 /* Without this file nothing is known about an existing directory: all its data may be new. */
@@ -356,17 +346,7 @@ static bool prepare(struct data_directory *directory, const struct broker_config
                     char *error, size_t error_size)
 {
     char path[PATH_BYTES_MAX];
-    if (!is_one_path(config->data_directory, error, error_size) ||
-        !is_free_of_kafka(config->data_directory, error, error_size)) {
-        return false;
-    }
-    int result = io_directory_make(config->data_directory);
-    if (result != 0) {
-        snprintf(error, error_size, "cannot make data directory %s: %s", config->data_directory,
-                 strerror(-result));
-        return false;
-    }
-    result = -ENAMETOOLONG;
+    int result = -ENAMETOOLONG;
     if (path_of(path, config->data_directory, "lock")) {
         directory->alive_ms = last_alive_ms(path);
         result = io_path_lock(path);
@@ -383,21 +363,6 @@ static bool prepare(struct data_directory *directory, const struct broker_config
     }
     make_space(config->data_directory);
     return true;
-}
-
-/* Makes the directory's own name durable, so that a power loss cannot remove the directory.  Where
- * the broker may not read the parent, whoever made the directory has done so. */
-static int sync_name(const struct data_directory *directory)
-{
-    char parent[PATH_BYTES_MAX];
-    int result = path_of(parent, directory->path, "..") ? io_directory_sync(parent) : -ENAMETOOLONG;
-    if (result == -EACCES) {
-        trace_warn("cannot sync directory %s: %s; a power loss may undo the creation of the data "
-                   "directory",
-                   parent, strerror(-result));
-        return 0;
-    }
-    return result;
 }
 
 /* Records the start durably.  On a full disk the broker starts nevertheless, with the id of the
@@ -512,8 +477,7 @@ bool data_directory_open(struct data_directory *directory, const struct broker_c
         return false;
     }
     directory->is_loss_accepted = files.meta == -ENOENT;
-    int result = files.meta == -ENOENT ? sync_name(directory) : 0;
-    result = result != 0 ? result : identity_settle(directory, &files, fresh_id);
+    int result = identity_settle(directory, &files, fresh_id);
     if (directory->is_renewed && directory->founder_count == 0 && !names_one_other(config)) {
         assume_founders(directory, config);
     }

@@ -3,7 +3,7 @@
  * data_directory.h -- the identity of a data directory: the file `meta`, and the lock that keeps a
  * second process out.
  *
- * Each directory has an id, made when the directory is made.  A broker that has lost its directory
+ * Each directory has an id, made at its first start.  A broker that has lost its directory
  * comes back with a new id, which shows that the broker has also lost its votes (founding.h).
  *
  * Before anything else a start is recorded in the directory: the file lists the last start that the
@@ -93,7 +93,11 @@ struct data_directory {
  * (advertised_controller.h). */
 struct uuid data_directory_cluster_id(const char *cluster_name);
 
-/* Makes or opens the directory, locks it, makes or checks `meta`, and records the start.  fresh_id
+/* Returns true when a broker has run in the directory: it has `meta`, `commit-checkpoint` or a
+ * replica.  Other files prove nothing, because a new file system has `lost+found`. */
+bool data_directory_is_used(const char *directory);
+
+/* Locks an existing directory, makes or checks `meta`, and records the start.  fresh_id
  * is the id for a new directory, start_id the id of this start.  Returns false with a message in
  * error; for a directory of another broker or cluster the message names both ids. */
 bool data_directory_open(struct data_directory *directory, const struct broker_config *config,

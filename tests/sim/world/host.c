@@ -194,6 +194,11 @@ void sim_host_start_broker(struct sim_host *host, const struct broker_config *co
     }
 }
 
+void sim_host_set_init(struct sim_host *host, bool is_on)
+{
+    host->lacks_init = !is_on;
+}
+
 void sim_host_terminate(struct sim_host *host)
 {
     if (host->process != NULL) {

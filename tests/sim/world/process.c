@@ -9,6 +9,7 @@
 #include "io/process.h"
 #include "base/assert.h"
 #include "broker/broker.h"
+#include "broker/first_start.h"
 #include "broker/state/broker_end.h"
 #include "fiber.h"
 #include "internal.h"
@@ -24,6 +25,10 @@ static void process_main(void *context)
     struct sim_process *process = context;
     struct sim_host *host = process->host;
     char error[512] = "";
+    if (!host->lacks_init && first_start_allow(process->config->data_directory, error,
+                                               sizeof error) == FIRST_START_FAILED) {
+        process_end_here(SIM_END_REFUSED, error);
+    }
     struct broker *broker = broker_start(process->config, error, sizeof error);
     if (broker == NULL) {
         process_end_here(SIM_END_REFUSED, error);

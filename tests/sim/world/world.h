@@ -189,6 +189,8 @@ void sim_broker_config(struct broker_config *config, const struct sim_host *host
 /* Starts a process that does the same as flotillad: broker_start(), wait, broker_free().  The
  * config outlives the process.  The host is IDLE, or OFF, which turns the power on. */
 void sim_host_start_broker(struct sim_host *host, const struct broker_config *config);
+/* A process first does what `flotillad --init` does, as in a pod, unless this is switched off. */
+void sim_host_set_init(struct sim_host *host, bool is_on);
 /* Sends SIGTERM.  The process ends cleanly some events later, or not at all if it cannot.  A
  * STARTING process first finishes its start, as flotillad does. */
 void sim_host_terminate(struct sim_host *host);

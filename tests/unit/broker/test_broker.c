@@ -5,6 +5,7 @@
  */
 #include "broker/broker.h"
 #include "broker/config/config_table.h"
+#include "broker/first_start.h"
 #include "broker/state/data_directory.h"
 
 #include "base/buf.h"
@@ -55,6 +56,8 @@ static void configure(struct fixture *fixture, const char *broker_id, const char
     set(&fixture->config, "peer_listener", "127.0.0.1:0");
     set(&fixture->config, "shards", "2");
     assert_true(broker_config_finish(&fixture->config, error, sizeof error));
+    assert_int_not_equal(first_start_allow(fixture->directory, error, sizeof error),
+                         FIRST_START_FAILED);
 }
 
 static void reconfigure(struct fixture *fixture, const char *broker_id, const char *cluster)

@@ -11,9 +11,15 @@ if [ -v ZONE ]; then
     fi
 fi
 
-# An older image would refuse the key.
-if [ "${MEMORY_REQUEST_MIB:-0}" -gt 0 ] && [[ $(flotillad --help) == *--memory_budget_bytes* ]]; then
+# An older image would refuse the keys and flags that its help lacks.
+help=$(flotillad --help)
+if [ "${MEMORY_REQUEST_MIB:-0}" -gt 0 ] && [[ $help == *--memory_budget_bytes* ]]; then
     budget_mib=$((MEMORY_REQUEST_MIB * 3 / 4)) budget_mib_max=1048576
     set -- "$@" "--memory_budget_bytes=$((budget_mib < budget_mib_max ? budget_mib : budget_mib_max))MiB"
+fi
+
+# The kubelet starts no container before it has mounted the claim, so an empty directory is a new volume.
+if [[ $help == *" --init "* ]]; then
+    flotillad "$@" --init || exit
 fi
 exec flotillad "$@"

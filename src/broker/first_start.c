@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * first_start.c -- see first_start.h.
+ */
+#include "broker/first_start.h"
+
+#include "base/trace.h"
+#include "broker/state/data_directory.h"
+#include "io/file.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#define MARK_NAME "first-start"
+
+static bool path_of(char path[PATH_MAX], const char *directory, const char *name)
+{
+    return snprintf(path, PATH_MAX, "%s/%s", directory, name) < PATH_MAX;
+}
+
+/* Kafka's log.dirs is a list.  A directory that exists may have any name. */
+static bool is_one_path(const char *path, char *error, size_t error_size)
+{
+    if (strchr(path, ',') == NULL || io_path_exists(path)) {
+        return true;
+    }
+    snprintf(error, error_size,
+             "data_directory: %s looks like a list, but a broker has one directory: name only one, "
+             "or make this one first",
+             path);
+    return false;
+}
+
+/* Kafka does not start beside foreign folders.  A broker that lives there already keeps its data.
+ */
+static bool is_free_of_kafka(const char *path, char *error, size_t error_size)
+{
+    char file[PATH_MAX];
+    if (!(path_of(file, path, "meta.properties") && io_path_exists(file)) ||
+        data_directory_is_used(path)) {
+        return true;
+    }
+    snprintf(error, error_size,
+             "data_directory: %s has meta.properties, so it belongs to Kafka, whose files Flotilla "
+             "cannot read: use an empty directory, and copy the topics with `flotilla mirror`",
+             path);
+    return false;
+}
+
+bool first_start_check_place(const char *path, char *error, size_t error_size)
+{
+    return is_one_path(path, error, error_size) && is_free_of_kafka(path, error, error_size);
+}
+
+/* Makes the directory's own name durable, so that a power loss cannot remove the directory.  Where
+ * the broker may not read the parent, whoever made the directory has done so. */
+static int sync_name(const char *directory)
+{
+    char parent[PATH_MAX];
+    int result = path_of(parent, directory, "..") ? io_directory_sync(parent) : -ENAMETOOLONG;
+    if (result == -EACCES) {
+        trace_warn("cannot sync directory %s: %s; a power loss may undo the creation of the data "
+                   "directory",
+                   parent, strerror(-result));
+        return 0;
+    }
+    return result;
+}
+
+static bool stop_listing(const char *name, void *context)
+{
+    (void)name;
+    (void)context;
+    return false;
+}
+
+bool first_start_is_past_or_allowed(const char *path, char *error, size_t error_size)
+{
+    char mark[PATH_MAX];
+    if (data_directory_is_used(path) || (path_of(mark, path, MARK_NAME) && io_path_exists(mark))) {
+        return true;
+    }
+    int result = io_directory_list(path, stop_listing, NULL);
+    if (result != 0 && result != -ENOENT) {
+        snprintf(error, error_size, "cannot read data directory %s: %s", path, strerror(-result));
+        return false;
+    }
+    snprintf(error, error_size,
+             "data directory %s is empty or missing: if its disk is not mounted, mount it; if this "
+             "is a new broker or a new disk, run flotillad once with the same config and --init",
+             path);
+    return false;
+}
+
+enum first_start_result first_start_allow(const char *path, char *error, size_t error_size)
+{
+    char mark[PATH_MAX];
+    if (data_directory_is_used(path)) {
+        return FIRST_START_PAST;
+    }
+    if (!first_start_check_place(path, error, error_size)) {
+        return FIRST_START_FAILED;
+    }
+    int result = path_of(mark, path, MARK_NAME) ? io_directory_make(path) : -ENAMETOOLONG;
+    result = result != 0 ? result : sync_name(path);
+    result = result != 0 ? result : io_path_replace(mark, "", 0);
+    if (result != 0) {
+        snprintf(error, error_size, "cannot make data directory %s: %s", path, strerror(-result));
+    }
+    return result == 0 ? FIRST_START_ALLOWED : FIRST_START_FAILED;
+}
+
+void first_start_end(const char *path)
+{
+    char mark[PATH_MAX];
+    if (path_of(mark, path, MARK_NAME)) {
+        (void)io_path_remove(mark); /* a mark that stays means nothing beside `meta` */
+    }
+}

@@ -1,0 +1,122 @@
+"""An empty data directory may be a disk that is not mounted, so only --init lets a broker start in one."""
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+
+import pytest
+from cluster import BUILD, PATIENCE_SECONDS
+
+
+def flotillad(*arguments, cwd=None):
+    return subprocess.run([BUILD / "flotillad", *arguments], cwd=cwd, capture_output=True, text=True, timeout=PATIENCE_SECONDS,
+                          check=False)
+
+
+def snapshot(directory):
+    return {path: (path.stat().st_mtime_ns, path.stat().st_size) for path in [directory, *directory.rglob("*")]}
+
+
+def check_refusal(broker):
+    broker.log_path.unlink()
+    broker.start()
+    assert broker.ended() == 2
+    assert "not mounted" in broker.log() and "new disk" in broker.log() and "--init" in broker.log()
+
+
+def test_a_broker_waits_for_its_disk(make_cluster):
+    cluster = make_cluster(size=1, tls=False).start()
+    broker = cluster.brokers[1]
+    cluster.tool("produce", "orders", "-v", "old")
+    broker.stop()
+    broker.initializes = False
+    disk = broker.directory.rename(cluster.directory / "disk")
+    check_refusal(broker)
+    assert not broker.directory.exists()
+    for folder in ("", "lost+found", "groups/lost+found"):
+        (broker.directory / folder).mkdir(parents=True)
+        before = snapshot(broker.directory)
+        check_refusal(broker)
+        assert snapshot(broker.directory) == before
+    shutil.rmtree(broker.directory)
+    disk.rename(broker.directory)
+    assert cluster.start().tool("consume", "orders", "--exit").stdout == "old\n"
+
+
+def test_init_allows_one_first_start_whose_config_may_still_change(make_cluster):
+    cluster = make_cluster(size=1, tls=False)
+    broker = cluster.brokers[1]
+    broker.initializes = False
+    for _ in range(2):
+        done = broker.init()
+        assert done.returncode == 0 and "founds a new cluster" in done.stdout
+    cluster.name = "renamed"
+    cluster.start()
+    broker.stop()
+    for name in ("meta", "commit-checkpoint"):
+        (broker.directory / name).unlink()
+    shutil.rmtree(broker.directory / "groups")
+    check_refusal(broker)
+
+
+def test_init_changes_nothing_in_a_used_directory(make_cluster):
+    broker = make_cluster(size=1, tls=False).start().brokers[1]
+    assert broker.init().returncode == 0
+    broker.stop()
+    for lost in (None, "meta", "commit-checkpoint"):
+        if lost:
+            (broker.directory / lost).unlink()
+        before = snapshot(broker.directory)
+        done = broker.init()
+        assert done.returncode == 0 and "stays as it is" in done.stdout
+        assert snapshot(broker.directory) == before
+
+
+@pytest.mark.parametrize("flags", [(), ("--check",), ("--init",)], ids=str)
+def test_a_config_must_name_the_data_directory(tmp_path, flags):
+    (tmp_path / "c.yaml").write_text("")
+    done = flotillad("--config", "c.yaml", *flags, cwd=tmp_path)
+    assert done.returncode == 2 and "data_directory is missing" in done.stderr
+    assert os.listdir(tmp_path) == ["c.yaml"]
+
+
+def test_the_check_warns_of_an_empty_directory_and_prepares_none(tmp_path):
+    (tmp_path / "c.yaml").write_text("data_directory: data")
+    done = flotillad("--check", "c.yaml", cwd=tmp_path)
+    assert done.returncode == 0 and "warning: data directory data is empty or missing" in done.stderr
+    assert flotillad("--check", "c.yaml", "--init", cwd=tmp_path).returncode == 2
+    assert os.listdir(tmp_path) == ["c.yaml"]
+
+
+@pytest.mark.parametrize(("path", "fault"), [("unmounted/data", "No such file"), ("kafka", "belongs to Kafka"),
+                                             ("d1,d2", "looks like a list")])
+def test_init_refuses_a_place_that_is_none_for_data(tmp_path, path, fault):
+    (tmp_path / "kafka").mkdir()
+    (tmp_path / "kafka/meta.properties").touch()
+    before = snapshot(tmp_path)
+    done = flotillad("--environment", "--init", "--data-directory", path, cwd=tmp_path)
+    assert done.returncode == 2 and fault in done.stderr
+    assert snapshot(tmp_path) == before
+
+
+def test_the_image_prepares_a_directory_only_at_the_first_start_of_a_container(make_cluster, tmp_path):
+    cluster = make_cluster(size=1, tls=False)
+    broker = cluster.brokers[1]
+    broker.initializes = False
+    broker.program = pathlib.Path(__file__).parents[2] / "packaging/image/start-broker"
+    broker.environment = {"PATH": f"{BUILD}:{os.defpath}", "TMPDIR": tmp_path, "HOSTNAME": "first"}
+    cluster.start()
+    broker.stop()
+    shutil.rmtree(broker.directory)
+    check_refusal(broker)
+    broker.environment["HOSTNAME"] = "second"
+    cluster.start()
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as another user")
+def test_root_makes_the_directory_for_the_owner_of_its_parent():
+    with tempfile.TemporaryDirectory() as parent:
+        shutil.chown(parent, "nobody")
+        assert flotillad("--environment", "--init", "--data-directory", f"{parent}/data").returncode == 0
+        assert pathlib.Path(parent, "data").owner() == "nobody"
