@@ -157,6 +157,17 @@ static enum wire_error end_in_v1(struct txn_table *table, struct txn_entry *entr
     return grant(entry, request);
 }
 
+/* Responds to a commit without an open transaction.  Java's producer has a race in which EndTxn
+ * leaves before the transaction's first batch, and INVALID_TXN_STATE would end that producer.
+ * After a retriable error it sends its batches first, so only a repeated commit is refused for
+ * good. */
+static enum wire_error refuse_early_commit(struct txn_entry *entry)
+{
+    bool is_repeated = entry->has_early_commit;
+    entry->has_early_commit = true;
+    return is_repeated ? WIRE_ERROR_INVALID_TXN_STATE : WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
+}
+
 static enum wire_error end_in_v2(struct txn_table *table, struct txn_entry *entry,
                                  struct txn_request *request)
 {
@@ -173,7 +184,7 @@ static enum wire_error end_in_v2(struct txn_table *table, struct txn_entry *entr
         return WIRE_ERROR_CONCURRENT_TRANSACTIONS;
     }
     if (!is_open && request->kind == TXN_COMMIT) {
-        return WIRE_ERROR_INVALID_TXN_STATE;
+        return refuse_early_commit(entry);
     }
     if (state->producer_epoch == EPOCH_GRANTED_MAX) {
         if (!request->has_fresh_id) {

@@ -95,6 +95,7 @@ void txn_entry_change(struct txn_table *table, struct txn_entry *entry, enum txn
 {
     require(table->leads);
     set_status(table, entry, status);
+    entry->has_early_commit = false;
     entry->state.transaction_last_update_timestamp_ms = table->time.wall_ms;
     if (!list_is_linked(&entry->changed_node)) {
         list_append(&table->changed, &entry->changed_node);

@@ -28,6 +28,7 @@ struct txn_entry {
     struct list held;            /* requests that wait for the markers */
     uint64_t end_offset;         /* behind the newest proposed record */
     int64_t deadline_ms;         /* of the open transaction, monotonic */
+    bool has_early_commit;       /* a commit has found no transaction since the last change */
     char id[];
 };
 

@@ -124,13 +124,29 @@ static void a_repeated_end_waits_for_the_first_and_a_late_one_is_fenced(void **s
     harness_fail_over(&harness);
     assert_producer(succeed(&harness, TXN_COMMIT, producer), 0, 1);
     assert_int_equal(error_of(&harness, TXN_ABORT, producer), WIRE_ERROR_INVALID_TXN_STATE);
-    assert_int_equal(error_of(&harness, TXN_COMMIT, first.request.granted),
-                     WIRE_ERROR_INVALID_TXN_STATE);
     succeed(&harness, TXN_ADD, first.request.granted);
     for (enum txn_request_kind kind = TXN_INIT; kind <= TXN_ABORT; kind++) {
         assert_int_equal(error_of(&harness, kind, producer), WIRE_ERROR_PRODUCER_FENCED);
     }
     assert_int_equal(harness_status(&harness), TXN_ONGOING);
+    harness_close(&harness);
+}
+
+static void a_commit_before_the_first_batch_may_be_repeated_once_in_each_epoch(void **state)
+{
+    (void)state;
+    struct harness harness;
+    harness_open(&harness, ROOMY);
+    struct txn_producer producer = succeed(&harness, TXN_INIT, HARNESS_NOBODY);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(error_of(&harness, TXN_COMMIT, producer),
+                         WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS);
+        producer = succeed(&harness, TXN_COMMIT, succeed(&harness, TXN_ADD, producer));
+    }
+    assert_int_equal(error_of(&harness, TXN_COMMIT, producer),
+                     WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS);
+    assert_int_equal(error_of(&harness, TXN_COMMIT, producer), WIRE_ERROR_INVALID_TXN_STATE);
+    assert_int_equal(txn_table_counts(harness.table).committed_total, 2);
     harness_close(&harness);
 }
 
@@ -411,6 +427,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_next_transaction_waits_for_the_markers_and_shares_their_record),
         cmocka_unit_test(a_repeated_end_waits_for_the_first_and_a_late_one_is_fenced),
+        cmocka_unit_test(a_commit_before_the_first_batch_may_be_repeated_once_in_each_epoch),
         cmocka_unit_test(a_fenced_producer_cannot_learn_the_next_epoch),
         cmocka_unit_test(the_last_epoch_leads_to_a_new_producer_id),
         cmocka_unit_test(a_timeout_counts_across_coordinators_and_ignores_a_jumping_clock),
