@@ -242,6 +242,15 @@ const char *cluster_mirror_source(const struct cluster_topic *topic);
  * none, or when the targets form a loop. */
 const struct cluster_topic *cluster_delay_target(const struct cluster_metadata *metadata,
                                                  const struct uuid *topic_id);
+/* A walk over the targets that a record of a delay topic passes, one after the other. */
+struct cluster_delay_walk {
+    const struct cluster_topic *topic; /* at first the delay topic; NULL: the target is missing */
+    const char *name;                  /* of the target */
+    size_t count;
+};
+/* Moves to the next target.  Returns false at the end of the chain, and for an ordinary topic. */
+bool cluster_delay_walk_next(const struct cluster_metadata *metadata,
+                             struct cluster_delay_walk *walk);
 /* The limits for a record that passes all targets of a delay topic, one after the other. */
 struct cluster_delay_limits {
     int64_t message_bytes_max;

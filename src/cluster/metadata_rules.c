@@ -81,18 +81,27 @@ const struct cluster_topic *cluster_delay_target(const struct cluster_metadata *
                : cluster_topic_find(metadata, target, strlen(target));
 }
 
+bool cluster_delay_walk_next(const struct cluster_metadata *metadata,
+                             struct cluster_delay_walk *walk)
+{
+    if (walk->topic == NULL || !walk->topic->rules.delays ||
+        walk->count++ == metadata->topic_count) {
+        return false;
+    }
+    walk->name = topic_config_text(&walk->topic->config, "delay.target");
+    walk->topic = cluster_topic_find(metadata, walk->name, strlen(walk->name));
+    return true;
+}
+
 struct cluster_delay_limits cluster_delay_limits(const struct cluster_metadata *metadata,
                                                  const struct uuid *topic_id)
 {
     struct cluster_delay_limits limits = {.message_bytes_max = INT64_MAX};
-    const struct cluster_topic *topic = cluster_topic_find_id(metadata, topic_id);
-    for (size_t left = metadata->topic_count; left > 0 && topic != NULL && topic->rules.delays;
-         left--) {
-        const char *target = topic_config_text(&topic->config, "delay.target");
-        topic = cluster_topic_find(metadata, target, strlen(target));
+    struct cluster_delay_walk walk = {.topic = cluster_topic_find_id(metadata, topic_id)};
+    while (cluster_delay_walk_next(metadata, &walk)) {
         const struct topic_rules rules =
-            topic != NULL ? topic->rules
-                          : cluster_rules_of(metadata, &(struct topic_config){0}, false);
+            walk.topic != NULL ? walk.topic->rules
+                               : cluster_rules_of(metadata, &(struct topic_config){0}, false);
         limits.needs_key = limits.needs_key || rules.needs_keys;
         if (rules.message_bytes_max < limits.message_bytes_max) {
             limits.message_bytes_max = rules.message_bytes_max;

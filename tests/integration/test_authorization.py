@@ -327,6 +327,24 @@ def test_a_delay_target_needs_the_rights_of_a_client_that_copies_the_records(sit
     assert not alter("leak")
 
 
+def test_a_producer_needs_write_on_all_targets_of_a_delay_topic(site):
+    chain = {"pay.later": "pay.soon", "pay.soon": "pay"}
+    site.prepare("payers", "pay")
+    assert not errors_in(site.admin.ask("create_topics", 7, topics=[
+        {"name": name, "num_partitions": 1, "replication_factor": 1, "configs": [{"name": "delay.target", "value": target}]}
+        for name, target in chain.items()]))
+    rights = [acl(USER, TOPIC, WRITE, name) for name in (*chain, "pay")]
+    for missing in rights:
+        site.grant(*(each for each in rights if each is not missing))
+        assert errors_in(serve(site.users, "produce", 9, **produce("pay.later"))) == {DENIAL[TOPIC]}
+    site.grant(*rights)
+    assert not errors_in(serve(site.users, "produce", 9, **produce("pay.later")))
+    site.grant(*rights[:2], acl(USER, TOPIC, CREATE, "pay.latest"))
+    assert errors_in(site.user.ask("create_topics", 7, topics=[
+        {"name": "pay.latest", "num_partitions": 1, "replication_factor": 1,
+         "configs": [{"name": "delay.target", "value": "pay.later"}]}])) == {DENIAL[TOPIC]}
+
+
 @pytest.mark.parametrize("api", ["alter_configs", "incremental_alter_configs"])
 def test_naming_a_dead_letter_topic_needs_write_on_it(site, api):
     def alter(topic):

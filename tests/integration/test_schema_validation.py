@@ -83,13 +83,28 @@ def test_a_transaction_is_validated(cluster, topic_name):
     wait_for(lambda: [each.value for each in brokers.records(topic_name)] == [value], "the committed record")
 
 
+@pytest.mark.parametrize("compress", [False, True])
+def test_a_delay_topic_demands_the_subjects_of_its_targets(cluster, topic_name, compress):
+    soon, later, strict = (f"{topic_name}.{suffix}" for suffix in ("soon", "later", "strict"))
+    brokers = validated(cluster, topic_name)
+    create_topic(brokers, soon, configs={"delay.target": topic_name})
+    create_topic(brokers, later, configs={"delay.target": soon})
+    validated(cluster, strict, **{"delay.target": topic_name})
+    right = framed(register(cluster, f"{topic_name}-value", record("Due")))
+    own = framed(register(cluster, f"{strict}-value", record("Own")))
+    for topic in (soon, later):
+        assert faults(produce(brokers, topic, batch(["text", right, own], compress=compress))) == [0, 2]
+        assert faults(produce(brokers, topic, batch([right], compress=compress))) == []
+    assert faults(produce(brokers, strict, batch([right, own], compress=compress))) == [0, 1]
+    wait_for(lambda: [each.value for each in brokers.records(topic_name)] == [right] * 2, "the delayed records")
+
+
 def test_the_brokers_own_appends_are_not_validated(cluster):
-    brokers = validated(cluster, "due")
+    brokers = Brokers.of(cluster)
     create_topic(brokers, "later", configs={"delay.target": "due"})
     assert faults(produce(brokers, "later", batch(["forwarded"]))) == []
-    wait_for(lambda: brokers.read("due") == ["forwarded"], "the delayed record")
-    validated(cluster, "strictly-later", **{"delay.target": "due"})
-    assert faults(produce(brokers, "strictly-later", batch(["text"]))) == [0]
+    validated(cluster, "due")
+    wait_for(lambda: brokers.read("due") == ["forwarded"], "the record from before the target")
     mirrored.create(brokers, "copy", VALIDATED)
     mirrored.append(brokers, "copy", mirrored.plain(0, "copied"))
     assert brokers.read("copy") == ["copied"]

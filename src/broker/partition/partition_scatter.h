@@ -33,6 +33,7 @@ struct producer_description;
 
 /* The state of a batch's schema validation (partition_schemas.h); in the request's arena. */
 struct schema_check {
+    const struct schema_demand *demands;           /* a list; NULL: no topic validates the batch */
     struct wire_schema_ids ids[WIRE_RECORD_PARTS]; /* complete when the item is_read */
     uint64_t arrival; /* subject_cache_now() when the batch came to its partition */
     bool is_waiting;  /* for the registry */

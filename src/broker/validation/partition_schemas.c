@@ -16,35 +16,72 @@
 
 typedef struct produce_response_batch_index_and_error_message record_error;
 
+/* The keys or the values of a batch need the ids of this topic's subject. */
+struct schema_demand {
+    const struct schema_demand *next;
+    const char *topic;
+    enum wire_record_part part;
+    bool is_of_target; /* the batch is for a delay topic that forwards to this topic */
+};
+
+bool schema_check_init(struct schema_check *check, const struct cluster_metadata *metadata,
+                       const struct cluster_topic *topic, struct arena *arena)
+{
+    struct cluster_delay_walk walk = {.topic = topic};
+    const struct schema_demand **end = &check->demands;
+    *check = (struct schema_check){0};
+    do {
+        const struct topic_rules *rules = &walk.topic->rules;
+        for (enum wire_record_part part = 0; part < WIRE_RECORD_PARTS; part++) {
+            if (!(part == WIRE_RECORD_KEY ? rules->validates_keys : rules->validates_values)) {
+                continue;
+            }
+            struct schema_demand *demand = arena_allocate_array(arena, 1, sizeof *demand);
+            const char *name = arena_copy_text(arena, walk.topic->name);
+            if (demand == NULL || name == NULL) {
+                return false;
+            }
+            *demand = (struct schema_demand){NULL, name, part, walk.topic != topic};
+            *end = demand;
+            end = &demand->next;
+            check->ids[part].is_wanted = true;
+        }
+    } while (cluster_delay_walk_next(metadata, &walk) && walk.topic != NULL);
+    return true;
+}
+
 static struct subject_wait *wait_of(const struct partition *partition)
 {
     return partition_attached(partition, &validation_feature);
 }
 
-/* Returns what is wrong with the key or value, or NULL.  subject: NULL when no record has an id. */
-static const char *fault_of(const struct wire_record *record, enum wire_record_part part,
+/* Returns what is wrong with the key or value, or NULL. */
+static const char *fault_of(const struct wire_record *record, const struct schema_demand *demand,
                             const struct subject *subject)
 {
     struct wire_schema_id id;
-    if (wire_record_part(record, part).length < 0) {
+    bool is_key = demand->part == WIRE_RECORD_KEY;
+    if (wire_record_part(record, demand->part).length < 0) {
         return NULL;
     }
-    if (!wire_record_schema_id(record, part, &id)) {
-        return part == WIRE_RECORD_KEY ? "The key has no schema id."
-                                       : "The value has no schema id.";
+    if (!wire_record_schema_id(record, demand->part, &id)) {
+        return is_key ? "The key has no schema id." : "The value has no schema id.";
     }
     if (subject_has(subject, &id)) {
         return NULL;
     }
-    return part == WIRE_RECORD_KEY
-               ? "The key's schema is no version of the topic's key subject."
-               : "The value's schema is no version of the topic's value subject.";
+    if (demand->is_of_target) {
+        return is_key ? "The key's schema is no version of the delay.target's key subject."
+                      : "The value's schema is no version of the delay.target's value subject.";
+    }
+    return is_key ? "The key's schema is no version of the topic's key subject."
+                  : "The value's schema is no version of the topic's value subject.";
 }
 
 static bool has_ids(const struct subject *subject, const struct produce_item *item,
-                    enum wire_record_part part)
+                    const struct schema_demand *demand)
 {
-    const struct wire_schema_ids *ids = &item->schema_check->ids[part];
+    const struct wire_schema_ids *ids = &item->schema_check->ids[demand->part];
     bool has_all = true;
     for (uint32_t i = 0; has_all && i < ids->count; i++) {
         has_all = subject_has(subject, &ids->ids[i]);
@@ -54,7 +91,7 @@ static bool has_ids(const struct subject *subject, const struct produce_item *it
         struct wire_record_reader *reader =
             wire_record_reader_open(&item->batch, PRODUCE_CHECKED_BYTES_MAX);
         while (has_all && wire_record_reader_next(reader, &record)) {
-            has_all = fault_of(&record, part, subject) == NULL;
+            has_all = fault_of(&record, demand, subject) == NULL;
         }
         has_all = has_all && wire_record_reader_error(reader) == NULL;
         wire_record_reader_close(reader);
@@ -63,7 +100,7 @@ static bool has_ids(const struct subject *subject, const struct produce_item *it
 }
 
 /* Lists the records at fault in the item, if there is memory for that.  Returns the first fault. */
-static const char *list_faults(struct produce_item *item, struct subject *const *subjects)
+static const char *list_faults(struct broker_shard *shard, struct produce_item *item)
 {
     int32_t capacity =
         item->batch.record_count < RECORD_ERRORS_MAX ? item->batch.record_count : RECORD_ERRORS_MAX;
@@ -76,10 +113,9 @@ static const char *list_faults(struct produce_item *item, struct subject *const 
         wire_record_reader_open(&item->batch, PRODUCE_CHECKED_BYTES_MAX);
     for (int32_t i = 0; count < capacity && wire_record_reader_next(reader, &record); i++) {
         const char *fault = NULL;
-        for (enum wire_record_part part = 0; fault == NULL && part < WIRE_RECORD_PARTS; part++) {
-            if (item->schema_check->ids[part].is_wanted) {
-                fault = fault_of(&record, part, subjects[part]);
-            }
+        for (const struct schema_demand *demand = item->schema_check->demands;
+             fault == NULL && demand != NULL; demand = demand->next) {
+            fault = fault_of(&record, demand, subject_of(shard, demand->topic, demand->part));
         }
         first = first != NULL ? first : fault;
         if (fault != NULL && errors != NULL) {
@@ -118,24 +154,24 @@ static bool judge(struct partition *partition, struct produce_item *item, enum w
         *message = "The request has too much compressed data for schema validation.";
         return true;
     }
-    struct subject *subjects[WIRE_RECORD_PARTS] = {0};
     bool is_valid = true;
     check->is_waiting = false;
-    for (enum wire_record_part part = 0; part < WIRE_RECORD_PARTS; part++) {
-        if (check->ids[part].count == 0) {
-            is_valid = is_valid && !check->ids[part].is_partial;
+    for (const struct schema_demand *demand = check->demands; demand != NULL;
+         demand = demand->next) {
+        if (check->ids[demand->part].count == 0) {
+            is_valid = is_valid && !check->ids[demand->part].is_partial;
             continue;
         }
-        subjects[part] = subject_of(partition, part);
-        bool has_all = has_ids(subjects[part], item, part);
-        enum subject_state state = subject_state(subjects[part], check->arrival, has_all);
+        struct subject *subject = subject_of(partition->shard, demand->topic, demand->part);
+        bool has_all = has_ids(subject, item, demand);
+        enum subject_state state = subject_state(subject, check->arrival, has_all);
         if (state == SUBJECT_UNREACHABLE) {
             *message = "Schema validation cannot reach the schema registry.";
             return true;
         }
         if (state == SUBJECT_UNKNOWN) {
             check->is_waiting = true;
-            subject_await(subjects[part], wait_of(partition));
+            subject_await(subject, wait_of(partition));
             return false;
         }
         is_valid = is_valid && has_all;
@@ -144,7 +180,7 @@ static bool judge(struct partition *partition, struct produce_item *item, enum w
     if (is_valid) {
         item->schema_check = NULL;
     } else {
-        *message = list_faults(item, subjects);
+        *message = list_faults(partition->shard, item);
         log_refusal(partition, *message);
     }
     return true;

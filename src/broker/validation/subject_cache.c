@@ -177,17 +177,17 @@ uint64_t subject_cache_now(const struct broker_shard *shard)
     return shard->subjects != NULL ? shard->subjects->listings : 0;
 }
 
-struct subject *subject_of(const struct partition *partition, enum wire_record_part part)
+struct subject *subject_of(struct broker_shard *shard, const char *topic,
+                           enum wire_record_part part)
 {
-    struct broker_shard *shard = partition->shard;
     if (shard->subjects == NULL) {
         shard->subjects = memory_allocate_zeroed(sizeof *shard->subjects);
         map_init(&shard->subjects->by_name);
     }
-    char name[sizeof partition->spec.topic + sizeof "-value"];
+    char name[CLUSTER_TOPIC_NAME_BYTES_MAX + sizeof "-value"];
     const char *suffix = part == WIRE_RECORD_KEY ? "-key" : "-value";
-    size_t length = strlen(partition->spec.topic);
-    memcpy(name, partition->spec.topic, length);
+    size_t length = strlen(topic);
+    memcpy(name, topic, length);
     memcpy(name + length, suffix, strlen(suffix) + 1);
     length += strlen(suffix);
     struct subject *subject = map_get_bytes(&shard->subjects->by_name, name, length);

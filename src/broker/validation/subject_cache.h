@@ -30,8 +30,9 @@ extern const struct shard_service subject_cache_service;
 /* Returns the number of the shard's newest listing.  A batch notes it when it arrives. */
 uint64_t subject_cache_now(const struct broker_shard *shard);
 
-/* Returns the subject of the partition's keys or values, which is valid in this turn. */
-struct subject *subject_of(const struct partition *partition, enum wire_record_part part);
+/* Returns the subject of the topic's keys or values, which is valid in this turn. */
+struct subject *subject_of(struct broker_shard *shard, const char *topic,
+                           enum wire_record_part part);
 
 enum subject_state {
     SUBJECT_UNKNOWN,     /* the copy is missing or has expired */

@@ -12,6 +12,7 @@
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/leader_endpoints.h"
+#include "broker/api/topic/delay_access.h"
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/route/topic_place.h"
@@ -313,9 +314,14 @@ static const struct cluster_topic *
 find_topic(const struct request *request,
            const struct produce_request_topic_produce_data *requested, enum wire_error *error)
 {
-    return request->version >= TOPIC_ID_MIN_VERSION
-               ? topic_place_allowed_by_id(request, &requested->topic_id, error)
-               : topic_place_allowed(request, requested->name, error);
+    const struct cluster_topic *topic =
+        request->version >= TOPIC_ID_MIN_VERSION
+            ? topic_place_allowed_by_id(request, &requested->topic_id, error)
+            : topic_place_allowed(request, requested->name, error);
+    if (topic != NULL && topic->rules.delays) {
+        *error = delay_access_check_targets(request, topic);
+    }
+    return topic;
 }
 
 /* Gives the items of a topic with schema validation their checks.  Returns false after dropping the
@@ -327,15 +333,17 @@ static bool demand_schemas(struct request *request, const struct cluster_topic *
         !topic_check_binds(TOPIC_CHECK_SCHEMAS, TOPIC_WRITER_PRODUCER)) {
         return true;
     }
-    bool of_keys = topic->rules.validates_keys;
-    bool of_values = topic->rules.validates_values;
-    if (!of_keys && !of_values) {
+    struct schema_check check;
+    if (!schema_check_init(&check, request->shard->metadata, topic, &request->arena)) {
+        request_drop_over_budget(request);
+        return false;
+    }
+    if (check.demands == NULL) {
         return true;
     }
     struct schema_check *checks = request_allocate(request, (size_t)count, sizeof *checks);
     for (int32_t i = 0; checks != NULL && i < count; i++) {
-        checks[i].ids[WIRE_RECORD_KEY].is_wanted = of_keys;
-        checks[i].ids[WIRE_RECORD_VALUE].is_wanted = of_values;
+        checks[i] = check;
         items[i].feature = &validation_feature;
         items[i].schema_check = &checks[i];
     }

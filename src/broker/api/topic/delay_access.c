@@ -14,6 +14,26 @@
 
 #include <string.h>
 
+enum wire_error delay_access_check_targets(const struct request *request,
+                                           const struct cluster_topic *topic)
+{
+    enum wire_error error = WIRE_ERROR_NONE;
+    struct cluster_delay_walk walk = {.topic = topic};
+    while (error == WIRE_ERROR_NONE && cluster_delay_walk_next(request->shard->metadata, &walk)) {
+        error = access_check_topic(request, ACL_OPERATION_WRITE, wire_string_from(walk.name));
+    }
+    return error;
+}
+
+/* Returns true when the client may write to the topic, and to all topics to which it forwards. */
+static bool may_send_to(const struct request *request, const char *name)
+{
+    return access_check_topic(request, ACL_OPERATION_WRITE, wire_string_from(name)) ==
+               WIRE_ERROR_NONE &&
+           delay_access_check_targets(request, cluster_topic_find(request->shard->metadata, name,
+                                                                  strlen(name))) == WIRE_ERROR_NONE;
+}
+
 bool delay_access_check(const struct request *request, const struct cluster_topic *topic,
                         const struct topic_config_entry *entry, struct cluster_problem *problem)
 {
@@ -26,15 +46,14 @@ bool delay_access_check(const struct request *request, const struct cluster_topi
     bool stays = topic != NULL && strcmp(target, topic_config_text(&topic->config, row->name)) == 0;
     bool is_allowed =
         stays || *target == '\0' ||
-        (access_check_topic(request, ACL_OPERATION_WRITE, wire_string_from(target)) ==
-             WIRE_ERROR_NONE &&
+        (may_send_to(request, target) &&
          (topic == NULL || access_check_topic(request, ACL_OPERATION_READ,
                                               topic_place_name(topic)) == WIRE_ERROR_NONE));
     memory_free(target);
     if (!is_allowed) {
         plan_refuse(problem, WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED,
-                    "delay.target needs the right Write on the target, and Read on a topic that "
-                    "exists already.");
+                    "delay.target needs the right Write on the target and on the targets behind "
+                    "it, and Read on a topic that exists already.");
     }
     return is_allowed;
 }
@@ -52,12 +71,11 @@ bool delay_access_check_group(const struct request *request, struct wire_string 
     const struct group_config *config = cluster_group_config(request->shard->metadata, group_id);
     char *topic = topic_config_trimmed(row, entry->value, (size_t)entry->value_length);
     bool is_allowed = *topic == '\0' || wire_string_equal(group_config_text(config, key), topic) ||
-                      access_check_topic(request, ACL_OPERATION_WRITE, wire_string_from(topic)) ==
-                          WIRE_ERROR_NONE;
+                      may_send_to(request, topic);
     memory_free(topic);
     if (!is_allowed) {
         plan_refuse(problem, WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED,
-                    "%s needs the right Write on the topic.", row->name);
+                    "%s needs the right Write on the topic, and on its delay.target.", row->name);
     }
     return is_allowed;
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * delay_access.h -- checks the permissions for a change of delay.target or of a dead-letter topic.
+ * delay_access.h -- checks the permissions for records that brokers pass on to another topic.
  *
- * Brokers forward records in no client's name.  So the client that names a target must be allowed
- * to write to it, and to read an existing topic whose records it sends there.
+ * Brokers forward delayed records and dead letters in no client's name.  So a producer needs Write
+ * on every target of its delay topic.  A client that names a delay.target or a dead-letter topic
+ * needs the same, and Read on an existing topic whose records it sends there.
  *
  * Locality: the shard of the request.
  */
@@ -14,8 +15,11 @@
 
 struct request;
 
-/* Returns true for any other config, too.  topic: NULL for a new one.  Refuses the plan otherwise.
- */
+/* Checks Write on all topics to which this one forwards.  Accepts NULL and an ordinary topic. */
+enum wire_error delay_access_check_targets(const struct request *request,
+                                           const struct cluster_topic *topic);
+/* Checks a change of delay.target, and refuses the plan when it returns false.  Returns true for
+ * any other config.  topic: NULL for a new one. */
 bool delay_access_check(const struct request *request, const struct cluster_topic *topic,
                         const struct topic_config_entry *entry, struct cluster_problem *problem);
 /* Does the same for a config of a group. */
