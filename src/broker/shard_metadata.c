@@ -10,6 +10,7 @@
 #include "base/trace.h"
 #include "broker/api/txn/producer_ids.h"
 #include "broker/connection/connection.h"
+#include "broker/controller/deleted_names.h"
 #include "broker/controller/registration.h"
 #include "broker/partition/partition.h"
 #include "broker/peer/peer_link.h"
@@ -155,6 +156,7 @@ static void follow_change(struct broker_shard *state, const struct cluster_chang
         break;
     case CLUSTER_CHANGE_TOPIC_DELETED:
         forget_leaders(state, change->topic);
+        deleted_names_add(state, wire_string_from(change->topic->name));
         state->topic_deletions++;
         break;
     case CLUSTER_CHANGE_REASSIGNMENT:

@@ -13,6 +13,7 @@
 #include "broker/connection/connection_trim.h"
 #include "broker/controller/controller_applier.h"
 #include "broker/controller/controller_maintenance.h"
+#include "broker/controller/deleted_names.h"
 #include "broker/controller/forward.h"
 #include "broker/controller/founding.h"
 #include "broker/controller/metadata_wait.h"
@@ -111,6 +112,7 @@ const struct shard_service *const shard_service_table[] = {
     &balancer_service,
     &forwarder_service,
     &metadata_wait_service,
+    &deleted_names_service,
     &registration_service,
     &raft_group_flow_service,
     &backup_pins_service,

@@ -2,11 +2,12 @@
 from confluent_kafka import Consumer
 
 from cluster import wait_for
+from disk import Disk
 from messages import Client
 from test_groups import OFFSETS_TOPIC, committed_offsets, fast_groups, fill
 
 PARTITIONS = 4
-UNKNOWN_TOPIC_ID = 100
+REQUEST_TIMED_OUT, UNKNOWN_TOPIC_ID = 7, 100
 NOTHING = [-1001] * PARTITIONS  # librdkafka's offset for "no commit"
 
 
@@ -95,3 +96,25 @@ def test_a_member_cannot_commit_for_a_recreated_topic(make_cluster):
     assert fetch(asked) == [(old, -1, UNKNOWN_TOPIC_ID), (new, -1, 0)]
     assert commit(new, 3) == 0
     assert fetch(asked[1:]) == fetch(None) == [(new, 3, 0)]
+
+
+def test_a_deleted_name_is_free_only_when_no_running_broker_knows_the_old_topic(make_cluster):
+    """As a coordinator, such a broker would store the commits for the new topic under the id of the old one."""
+    cluster = make_cluster(tls=False)
+    disks = {broker: Disk(broker) for broker in cluster.brokers.values()}
+    cluster.start().create_topic("work")
+    controller = cluster.controller()
+    lagging = next(broker for broker in disks if broker is not controller)
+    client = Client(controller.kafka_port)
+
+    def create(name):
+        (topic,) = client.ask("create_topics", 7, timeout_ms=0, topics=[{"name": name, "num_partitions": 1, "replication_factor": 1}])["topics"]
+        return topic["error_code"]
+
+    disks[lagging].obey("delay sync 600000")
+    assert create("other") == 0
+    client.ask("delete_topics", 5, timeout_ms=0, topic_names=["work"])
+    assert create("work") == REQUEST_TIMED_OUT
+    assert create("third") == 0
+    lagging.kill()
+    wait_for(lambda: create("work") == 0, "the free name")

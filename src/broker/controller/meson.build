@@ -6,6 +6,7 @@ broker_sources += files(
   'controller_applier.c',
   'controller_members.c',
   'controller_maintenance.c',
+  'deleted_names.c',
   'feature_levels.c',
   'first_admin.c',
   'first_metadata.c',

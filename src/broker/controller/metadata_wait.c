@@ -12,6 +12,7 @@
 #include "broker/controller/controller.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
+#include "broker/peer/peer_mesh.h"
 #include "broker/route/shard_call.h"
 #include "broker/state/broker_process.h"
 #include "wire/await_metadata.h"
@@ -145,12 +146,19 @@ void metadata_waits_take(struct metadata_waits *waits, const struct metadata_wai
 
 /* ---- Waiting ---- */
 
+static bool is_awaited(const struct metadata_wait *wait, uint32_t broker_id)
+{
+    const struct broker_shard *shard = wait->waits->shard;
+    return broker_is_live(shard, broker_id) ||
+           (wait->awaits_cut_off && peer_mesh_is_reached_by_peer(shard, broker_id));
+}
+
 static bool have_applied(struct delayed_operation *condition)
 {
     struct metadata_wait *wait = container_of(condition, struct metadata_wait, condition);
     uint32_t i = 0;
     while (i < wait->awaited_count) {
-        if (broker_is_live(wait->waits->shard, wait->awaited[i])) {
+        if (is_awaited(wait, wait->awaited[i])) {
             i++;
         } else {
             wait->awaited[i] = wait->awaited[--wait->awaited_count];
@@ -161,8 +169,8 @@ static bool have_applied(struct delayed_operation *condition)
 
 static void waited(struct delayed_operation *condition, bool in_time)
 {
-    (void)in_time;
     struct metadata_wait *wait = container_of(condition, struct metadata_wait, condition);
+    wait->is_complete = in_time;
     list_remove(&wait->node);
     memory_free(wait->awaited);
     wait->awaited = NULL;
@@ -180,17 +188,22 @@ void metadata_wait_begin(struct broker_shard *shard, struct metadata_wait *wait)
     wait->awaited = NULL;
     if (controller_view(shard, &view)) {
         wait->awaited = memory_allocate(CLUSTER_BROKERS_MAX * sizeof wait->awaited[0]);
-        uint32_t live =
-            (uint32_t)controller_live_brokers(shard, wait->awaited, CLUSTER_BROKERS_MAX);
-        for (uint32_t i = 0; i < live; i++) {
-            uint32_t broker_id = wait->awaited[i];
+        size_t position = 0;
+        const struct cluster_broker *broker;
+        while (wait->awaited_count < CLUSTER_BROKERS_MAX &&
+               (broker = cluster_broker_next(shard->metadata, &position)) != NULL) {
+            uint32_t broker_id = broker->id;
+            if (!is_awaited(wait, broker_id)) {
+                continue;
+            }
             if (broker_id == shard->broker_id) {
                 metadata_waits_take(waits,
                                     &(struct metadata_wait_message){.from = broker_id,
                                                                     .wait_id = wait->wait_id,
                                                                     .index = view.commit_index});
                 wait->awaited[wait->awaited_count++] = broker_id;
-            } else if (send(shard, broker_id, wait->wait_id, view.commit_index, false)) {
+            } else if (send(shard, broker_id, wait->wait_id, view.commit_index, false) ||
+                       wait->awaits_cut_off) {
                 wait->awaited[wait->awaited_count++] = broker_id;
             }
         }

@@ -22,12 +22,15 @@ struct metadata_waits;
 
 extern const struct shard_service metadata_wait_service;
 
-/* Embedded in its owner, which fills in the first two fields. */
+/* Embedded in its owner, which fills in the first three fields. */
 struct metadata_wait {
     /* Called once, in a later turn: all live brokers have applied the log, or time is up. */
     void (*done)(struct metadata_wait *wait);
     /* Latest time for done, by io_now_ns(); never later than two seconds.  0: two seconds. */
     uint64_t deadline_ns;
+    bool awaits_cut_off; /* also waits for the brokers that only other brokers reach */
+
+    bool is_complete; /* for done: no awaited broker is left */
 
     struct list_node node; /* private, as are the fields below */
     struct delayed_operation condition;

@@ -35,6 +35,19 @@ uint32_t peer_mesh_list_reached(const struct broker_shard *shard,
     return count;
 }
 
+bool peer_mesh_is_reached_by_peer(const struct broker_shard *shard, uint32_t broker_id)
+{
+    size_t position = 0;
+    const struct peer_status *witness = NULL;
+    while ((witness = peer_links_next(shard->links, &position)) != NULL) {
+        if (answers(shard, witness) &&
+            array_has_id(witness->reached, witness->reached_count, broker_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns the number of brokers that miss a silent one, or 0 when none reaches it.  Only reports
  * count whose senders would have noticed its death by then. */
 static uint32_t count_missing(const struct broker_shard *shard, const struct peer_status *silent)

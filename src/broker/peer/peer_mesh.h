@@ -28,6 +28,10 @@ struct peer_mesh {
 /* Also updates is_reached_by_others of all links. */
 struct peer_mesh peer_mesh_judge(struct broker_shard *shard);
 uint32_t peer_mesh_sent_bytes_per_ms(const struct broker *broker);
+/* Returns true when a peer's latest response lists the broker as reached.  Unlike
+ * is_reached_by_others this needs no time to come true, and stays true for seconds after a death.
+ */
+bool peer_mesh_is_reached_by_peer(const struct broker_shard *shard, uint32_t broker_id);
 /* Lists the brokers that answer, and returns their number. */
 uint32_t peer_mesh_list_reached(const struct broker_shard *shard,
                                 uint32_t reached[CLUSTER_BROKERS_MAX], uint32_t *nearest_ms);

@@ -113,6 +113,7 @@ struct broker_shard {
     struct forwarder *forwarder;
     struct generation_keeper *generation_keeper;
     struct metadata_waits *metadata_waits;
+    struct deleted_names *deleted_names;
     struct founding *founding;
     struct controller_maintenance *controller_maintenance;
     struct peer_presence *presence; /* brokers connected to this one */

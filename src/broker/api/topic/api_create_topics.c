@@ -11,9 +11,15 @@
 #include "broker/api/topic/topic_growth.h"
 #include "broker/connection/client.h"
 #include "broker/controller/controller.h"
+#include "broker/controller/deleted_names.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/internal_topic.h"
 #include "wire/create_topics.h"
+
+/* Bounds for the wait until the name of a deleted topic is free.  The upper one is enough to find
+ * out that a broker is down. */
+#define NAME_WAIT_MS_MIN 1000
+#define NAME_WAIT_MS_MAX 10000
 
 typedef struct create_topics_request_creatable_topic requested_topic;
 typedef struct create_topics_response_creatable_topic_result topic_result;
@@ -78,6 +84,12 @@ static void create_topics_plan(struct metadata_write *write, uint32_t position,
     if (shard->is_short_of_space) {
         plan_refuse(&plan->problem, WIRE_ERROR_KAFKA_STORAGE_ERROR,
                     "The controller's disk is nearly full: free disk space, then try again.");
+        return;
+    }
+    if (deleted_name_is_reserved(shard, topic->name)) {
+        plan_refuse(&plan->problem, WIRE_ERROR_REQUEST_TIMED_OUT,
+                    "A broker has not yet learned that the earlier topic of this name is deleted: "
+                    "try again, or run `flotilla cluster health`.");
         return;
     }
     struct topic_config_entry *configs =
@@ -211,6 +223,54 @@ static void respond(struct metadata_write *write)
 
 /* ---- The request ---- */
 
+struct name_wait {
+    struct delayed_operation condition;
+    struct topic_growth *growth;
+};
+
+static bool are_names_free(const struct topic_growth *growth)
+{
+    const struct broker_shard *shard = growth->write.request->shard;
+    for (uint32_t i = 0; controller_is_leader(shard) && i < growth->write.count; i++) {
+        if (deleted_name_is_reserved(shard, growth->items[i].name)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool name_wait_holds(struct delayed_operation *condition)
+{
+    return are_names_free(container_of(condition, struct name_wait, condition)->growth);
+}
+
+static void run(struct topic_growth *growth)
+{
+    const struct create_topics_request *body = growth->write.body;
+    topic_growth_run(growth, body->timeout_ms, body->validate_only);
+}
+
+static void name_wait_done(struct delayed_operation *condition, bool in_time)
+{
+    (void)in_time; /* the plan refuses each name that is still reserved */
+    run(container_of(condition, struct name_wait, condition)->growth);
+}
+
+static void await_names(struct topic_growth *growth, int32_t timeout_ms)
+{
+    struct request *request = growth->write.request;
+    struct name_wait *wait = request_allocate(request, 1, sizeof *wait);
+    if (wait == NULL) {
+        return;
+    }
+    int32_t wait_ms = timeout_ms < NAME_WAIT_MS_MIN   ? NAME_WAIT_MS_MIN
+                      : timeout_ms > NAME_WAIT_MS_MAX ? NAME_WAIT_MS_MAX
+                                                      : timeout_ms;
+    *wait = (struct name_wait){{.holds = name_wait_holds, .done = name_wait_done}, growth};
+    delayed_operation_start(request->shard, &wait->condition,
+                            io_now_ns(request->shard->loop) + (uint64_t)wait_ms * 1000000u);
+}
+
 void api_create_topics(struct request *request, struct create_topics_request *body)
 {
     static const struct metadata_write_type type = {
@@ -230,5 +290,9 @@ void api_create_topics(struct request *request, struct create_topics_request *bo
     for (int32_t i = 0; i < body->topics_count; i++) {
         growth->items[i].name = body->topics[i].name;
     }
-    topic_growth_run(growth, body->timeout_ms, body->validate_only);
+    if (are_names_free(growth)) {
+        run(growth);
+    } else {
+        await_names(growth, body->timeout_ms);
+    }
 }
