@@ -8,6 +8,7 @@
  * Locality: the shard that owns the copy.
  */
 #include "cluster/dynamic_config.h"
+#include "cluster/metadata.h"
 #include "cluster/plan.h"
 #include "cluster/record.h"
 
@@ -247,17 +248,81 @@ static void write_broker_record(uint32_t broker_id, const struct topic_config *b
     memory_free(record.changes);
 }
 
-/* ---- The plans ---- */
+/* ---- Replacing all configs ---- */
 
-/* Replacing all configs is no promotion. */
-static void keep_mirror(const struct cluster_topic *topic, struct topic_config *config)
+/* AlterConfigs resets every config that it does not name, and many of its users mean to change only
+ * one.  Their tools know none of the configs that Kafka lacks, so these stay.  A reset would
+ * promote a mirror topic, end schema validation, or strand the records of a delay topic. */
+static void keep_extensions(const struct topic_config *before, struct topic_config *altered)
 {
-    const char *source = cluster_mirror_source(topic);
-    if (source != NULL) {
-        topic_config_set(config, topic_config_find("mirror.source", strlen("mirror.source")),
-                         source, strlen(source));
+    for (size_t i = 0; i < before->count; i++) {
+        const struct topic_config_override *override = &before->overrides[i];
+        if (topic_config_traits_of(override->row).is_extension) {
+            topic_config_set(altered, override->row, override->value, strlen(override->value));
+        }
     }
 }
+
+static bool adds_policy(const struct topic_config *before, const struct topic_config *after,
+                        const char *policy)
+{
+    return strstr(topic_config_text(after, "cleanup.policy"), policy) != NULL &&
+           strstr(topic_config_text(before, "cleanup.policy"), policy) == NULL;
+}
+
+/* Returns true when the config's value in after lets the log delete records that before keeps. */
+static bool keeps_less(const char *name, const struct topic_config *before,
+                       const struct topic_config *after)
+{
+    static const char *const limits[] = {"retention.ms", "retention.bytes", "delete.retention.ms",
+                                         "min.compaction.lag.ms"};
+    for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++) {
+        if (strcmp(name, limits[i]) == 0) {
+            int64_t old_limit = topic_config_number(before, name); /* negative: no limit */
+            int64_t new_limit = topic_config_number(after, name);
+            return new_limit >= 0 && (old_limit < 0 || new_limit < old_limit);
+        }
+    }
+    return strcmp(name, "cleanup.policy") == 0 &&
+           (adds_policy(before, after, "delete") || adds_policy(before, after, "compact"));
+}
+
+/* Refuses a replacement that would delete records by the reset of a config that it does not name.
+ * Consumes the defaults to which the configs return. */
+static bool check_resets(const struct topic_config *before, const struct topic_config *altered,
+                         struct topic_config defaults, bool is_of_topic,
+                         struct cluster_problem *problem)
+{
+    bool is_safe = true;
+    for (size_t i = 0; is_safe && i < before->count; i++) {
+        const struct topic_config_row *row = before->overrides[i].row;
+        is_safe = topic_config_override_of(altered, row) != NULL ||
+                  !keeps_less(row->name, before, &defaults);
+        if (!is_safe) {
+            plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
+                        "AlterConfigs would reset %s to %s, which deletes records: name that "
+                        "config too, or use IncrementalAlterConfigs",
+                        is_of_topic ? row->name : row->broker_name,
+                        topic_config_text(&defaults, row->name));
+        }
+    }
+    topic_config_clear(&defaults);
+    return is_safe;
+}
+
+/* Returns a copy of the values that a broker's configs override; broker_id 0: those of all. */
+static struct topic_config defaults_below(const struct cluster_metadata *metadata,
+                                          uint32_t broker_id)
+{
+    struct topic_config defaults;
+    topic_config_copy(&defaults, &metadata->owner.defaults);
+    if (broker_id != 0) {
+        topic_config_add(&defaults, cluster_broker_config(metadata, 0));
+    }
+    return defaults;
+}
+
+/* ---- The plans ---- */
 
 void cluster_plan_alter_topic_config(const struct cluster_metadata *metadata, const struct uuid *id,
                                      const struct cluster_config_alteration *alterations,
@@ -270,11 +335,14 @@ void cluster_plan_alter_topic_config(const struct cluster_metadata *metadata, co
         return;
     }
     struct topic_config altered = {0};
-    if (!replace) {
+    if (replace) {
+        keep_extensions(&topic->config, &altered);
+    } else {
         topic_config_copy(&altered, &topic->config);
     }
-    keep_mirror(topic, &altered);
     if (alter_all(&altered, plan_find_config, alterations, alteration_count, problem) &&
+        (!replace ||
+         check_resets(&topic->config, &altered, cluster_topic_defaults(metadata), true, problem)) &&
         plan_check_topic_rules(metadata, wire_string_from(topic->name), &altered, problem)) {
         write_topic_record(topic, &altered, record);
         plan_accept(problem);
@@ -298,6 +366,8 @@ void cluster_plan_alter_broker_config(const struct cluster_metadata *metadata, u
         topic_config_copy(&altered, before);
     }
     if (alter_all(&altered, find_broker_config, alterations, alteration_count, problem) &&
+        (!replace ||
+         check_resets(before, &altered, defaults_below(metadata, broker_id), false, problem)) &&
         plan_check_defaults(metadata, &altered, problem)) {
         write_broker_record(broker_id, before, &altered, record);
         plan_accept(problem);

@@ -521,6 +521,7 @@ static void test_alter_topic_config(void **state)
     assert_refused(&problem, WIRE_ERROR_INVALID_CONFIG, "'no.such'");
     problem = alter(metadata, alteration(CLUSTER_CONFIG_SET, "segment.ms", NULL), false);
     assert_refused(&problem, WIRE_ERROR_INVALID_REQUEST, "no value");
+    alter(metadata, alteration(CLUSTER_CONFIG_DELETE, "cleanup.policy", NULL), false);
     alter(metadata, alteration(CLUSTER_CONFIG_SET, "segment.bytes", "99"), true);
     assert_int_equal(config->count, 1);
     assert_int_equal(topic_config_number(config, "segment.bytes"), 99);
@@ -542,6 +543,54 @@ static struct cluster_problem alter_broker(struct cluster_metadata *metadata, ui
         wire_writer_free(&writer);
     }
     return problem;
+}
+
+static void test_replacing_configs_deletes_no_records(void **state)
+{
+    (void)state;
+    static const char *const protections[][2] = {{"retention.ms", "-1"},
+                                                 {"retention.ms", "604800001"},
+                                                 {"retention.bytes", "-1"},
+                                                 {"cleanup.policy", "compact"},
+                                                 {"cleanup.policy", ""},
+                                                 {"min.compaction.lag.ms", "1"},
+                                                 {"delete.retention.ms", "86400001"}};
+    const struct cluster_config_alteration other =
+        alteration(CLUSTER_CONFIG_SET, "segment.ms", "6");
+    struct cluster_metadata *metadata = fixture_cluster(1, NULL);
+    struct cluster_topic_request request = fixture_request("t", 1, 1, 1, 1);
+    const struct topic_config *config = &fixture_create(metadata, &request)->config;
+    alter_broker(metadata, 0, alteration(CLUSTER_CONFIG_SET, "log.retention.bytes", "9"), false);
+    for (size_t i = 0; i < sizeof protections / sizeof protections[0]; i++) {
+        const char *name = protections[i][0];
+        alter(metadata, alteration(CLUSTER_CONFIG_SET, name, protections[i][1]), false);
+        struct cluster_problem problem = alter(metadata, other, true);
+        assert_refused(&problem, WIRE_ERROR_INVALID_CONFIG, name);
+        const char *named = topic_config_find(name, strlen(name))->default_text;
+        assert_int_equal(alter(metadata, alteration(CLUSTER_CONFIG_SET, name, named), true).error,
+                         WIRE_ERROR_NONE);
+        alter(metadata, alteration(CLUSTER_CONFIG_DELETE, name, NULL), false);
+    }
+
+    metadata->raised_levels[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_NEWEST;
+    static const char *const extensions[][2] = {
+        {"delay.target", "u"}, {"delay.ms", "7"}, {"confluent.value.schema.validation", "true"}};
+    for (size_t i = 0; i < sizeof extensions / sizeof extensions[0]; i++) {
+        alter(metadata, alteration(CLUSTER_CONFIG_SET, extensions[i][0], extensions[i][1]), false);
+        assert_int_equal(alter(metadata, other, true).error, WIRE_ERROR_NONE);
+        assert_string_equal(topic_config_text(config, extensions[i][0]), extensions[i][1]);
+    }
+
+    for (uint32_t broker_id = 0; broker_id < 2; broker_id++) {
+        alter_broker(
+            metadata, broker_id,
+            alteration(CLUSTER_CONFIG_SET, "log.retention.ms", broker_id == 0 ? "604800001" : "-1"),
+            false);
+        struct cluster_problem problem = alter_broker(
+            metadata, broker_id, alteration(CLUSTER_CONFIG_SET, "log.roll.ms", "6"), true);
+        assert_refused(&problem, WIRE_ERROR_INVALID_CONFIG, "log.retention.ms");
+    }
+    cluster_metadata_free(metadata);
 }
 
 static void test_alter_broker_config(void **state)
@@ -602,6 +651,7 @@ int main(void)
         cmocka_unit_test(test_alter_topic_config),
         cmocka_unit_test(test_alter_long_lists),
         cmocka_unit_test(test_alter_broker_config),
+        cmocka_unit_test(test_replacing_configs_deletes_no_records),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,7 +4,8 @@
  * leader.
  *
  * IncrementalAlterConfigs sets, deletes, appends to or subtracts from single configs.  AlterConfigs
- * is the same request with every config to be set, and resets the configs that it does not name.
+ * is the same request with every config to be set, and resets the configs that it does not name,
+ * unless that would lose records (cluster/plan_alter_config.c).
  * Each resource is an item of the metadata write.  The response waits for the live brokers, so that
  * each of them already shows the new value.
  *
