@@ -188,6 +188,10 @@ def test_queues_and_delay_topics_go_on_where_they_were(make_cluster, tmp_path):
     assert wait_for(lambda: brokers.read("standby"), "the overdue record") == ["overdue"]
     restore(new, tmp_path / "archive", "--topic", "blocked", "--as", "copy")
     assert "delay.target" not in new.tool("topic", "describe", "copy").stdout
+    new.tool("topic", "delete", "blocked", "--yes")
+    assert "standby may have them already" in refusal(new, tmp_path / "archive", "--topic", "blocked")
+    restore(new, tmp_path / "archive", "--topic", "blocked", "--config", "delay.target=standby")
+    wait_for(lambda: brokers.read("standby") == ["overdue"] * 2, "the confirmed repetition")
 
 
 def test_a_queue_comes_back_with_its_retries_and_counts(make_cluster, tmp_path):

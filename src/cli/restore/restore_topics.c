@@ -14,6 +14,7 @@
 /* A promoted topic looks like any other.  So the topic that is promoted last gets this note before
  * the first, and tells a second run that nothing else is left to do. */
 #define PROMOTING_NOTE "the restore has only the promotion left; run it again"
+#define DELAY_TARGET_CONFIG "delay.target"
 
 bool restore_is_done(const struct restore *restore, const char *subject, int16_t error)
 {
@@ -122,6 +123,24 @@ static bool refuse_topic(const struct restore *restore, const char *name, const 
     return false;
 }
 
+/* The target has probably received the records that waited at the time of the back-up. */
+static bool check_delay_target(const struct restore *restore, const struct restored_topic *topic)
+{
+    const char *target = topic_config_text(&topic->old->config, DELAY_TARGET_CONFIG);
+    bool is_confirmed = false;
+    for (int32_t i = 0; i < restore->wishes->config_count; i++) {
+        is_confirmed |= strcmp(restore->wishes->configs[i].name, DELAY_TARGET_CONFIG) == 0;
+    }
+    if (is_confirmed || topic->exists || strcmp(topic->name, topic->old->name) != 0 ||
+        admin_find_topic(restore->admin, wire_string_from(target)) == NULL) {
+        return true;
+    }
+    return tool_fail("%s would forward all messages that waited at the time of the back-up, and %s "
+                     "may have them already: confirm that with --config delay.target=%s, or "
+                     "restore a copy that forwards nothing with --as",
+                     topic->name, target, target) == TOOL_DONE;
+}
+
 static bool check_cluster(struct restore *restore, const struct config_values *configs)
 {
     struct admin_client *admin = restore->admin;
@@ -159,7 +178,8 @@ bool restore_choose_topics(struct restore *restore, const char *name, const char
         return tool_fail("the back-up has no topic %s", name) == TOOL_DONE;
     }
     const struct config_values *configs = restore_read_configs(restore);
-    return configs != NULL && check_cluster(restore, configs);
+    return configs != NULL && check_cluster(restore, configs) &&
+           (restore->is_whole || check_delay_target(restore, restore->topics));
 }
 
 /* ---- Creation ---- */
