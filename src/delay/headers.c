@@ -9,8 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define AT_ONCE_END 1000 /* programs send a deliver-at of 0 or 1 for "now" */
-#define DATE_YEARS_MAX 20
+#define AT_ONCE_END 2 /* programs send a deliver-at of 0 or 1 for "now" */
 #define TWELVE_DIGITS_END (10 * DELAY_SECONDS_END) /* September 2001 */
 #define NAME_BYTES_MAX 24
 #define VALUE_BYTES 24
@@ -48,37 +47,33 @@ static bool resembles_time_header(struct wire_bytes name)
     return false;
 }
 
-/* Nobody schedules a record for January 1970.  Such a number is a date or a duration. */
-static int64_t meant_time(int64_t number, int64_t now_ms)
+/* Nobody schedules a record for January 1970, or for a year before 2002 by its number.  Such a
+ * number is a date, a duration or in another unit, and the record would be due at once. */
+static const char *mistake_in_number(int64_t ms)
 {
-    int64_t date_ms;
-    if (!delay_time_of_date(number, &date_ms) || date_ms < now_ms - DELAY_MS_MAX ||
-        date_ms > now_ms + DATE_YEARS_MAX * DELAY_MS_MAX) {
-        return now_ms + number;
+    if (ms >= AT_ONCE_END && ms < DELAY_SECONDS_MIN) {
+        return "The header deliver-at is too small for milliseconds since 1970: send a date as "
+               "2030-01-31T08:00:00Z, and a duration as deliver-after.";
     }
-    return date_ms < now_ms + DELAY_MS_MAX ? date_ms : now_ms + DELAY_MS_MAX;
+    if (ms >= DELAY_SECONDS_END && ms < TWELVE_DIGITS_END) {
+        return "The header deliver-at has twelve digits, which is a time before 2002: send "
+               "milliseconds since 1970, or a date as 2030-01-31T08:00:00Z.";
+    }
+    return NULL;
 }
 
 /* Both leave the value empty when the text stays. */
-static void normalize_time(struct wire_bytes text, int64_t now_ms, char value[VALUE_BYTES],
-                           const char **near_miss)
+static void normalize_time(struct wire_bytes text, char value[VALUE_BYTES], const char **mistake)
 {
     int64_t ms;
     bool is_stored = delay_parse_time(text, &ms);
     if (!is_stored && !delay_parse_printed_time(text, &ms)) {
         return;
     }
-    bool is_number = memchr(text.data, ':', (size_t)text.length) == NULL;
-    if (is_number && ms >= DELAY_SECONDS_END && ms < TWELVE_DIGITS_END) {
-        *near_miss = "The header deliver-at has twelve digits, which is a time before 2002: send "
-                     "milliseconds since 1970.";
+    if (*mistake == NULL && memchr(text.data, ':', (size_t)text.length) == NULL) {
+        *mistake = mistake_in_number(ms);
     }
-    if (is_number && ms >= AT_ONCE_END && ms < DELAY_SECONDS_MIN) {
-        *near_miss =
-            "The header deliver-at is too small for milliseconds since 1970, and counts as "
-            "a date YYYYMMDD, or else as milliseconds from now.";
-        snprintf(value, VALUE_BYTES, "%" PRId64, delay_clamp(meant_time(ms, now_ms)));
-    } else if (!is_stored) {
+    if (!is_stored) {
         snprintf(value, VALUE_BYTES, "%" PRId64, delay_clamp(ms));
     }
 }
@@ -91,7 +86,7 @@ static void normalize_duration(struct wire_bytes text, char value[VALUE_BYTES])
     }
 }
 
-struct delay_normalized delay_headers_normalize(struct wire_record *record, int64_t now_ms,
+struct delay_normalized delay_headers_normalize(struct wire_record *record,
                                                 struct wire_writer *scratch)
 {
     struct delay_normalized result = {0};
@@ -103,7 +98,7 @@ struct delay_normalized delay_headers_normalize(struct wire_record *record, int6
         char value[VALUE_BYTES] = "";
         if (delay_header_is(&header, DELAY_HEADER_AT)) {
             has_time = true;
-            normalize_time(header.value, now_ms, value, &result.near_miss);
+            normalize_time(header.value, value, &result.mistake);
         } else if (delay_header_is(&header, DELAY_HEADER_AFTER)) {
             has_time = true;
             normalize_duration(header.value, value);
@@ -118,8 +113,8 @@ struct delay_normalized delay_headers_normalize(struct wire_record *record, int6
     }
     record->headers = written(scratch);
     if (has_similar && !has_time) {
-        result.near_miss = "A header such as Deliver-After or x-delay has no effect: name it "
-                           "deliver-after or deliver-at.";
+        result.mistake = "A header such as Deliver-After or x-delay has no effect: name it "
+                         "deliver-after or deliver-at.";
     }
     return result;
 }

@@ -16,11 +16,11 @@
 
 struct delay_normalized {
     bool has_changed;
-    const char *near_miss; /* a probable mistake that is no reason for a refusal; NULL: none */
+    const char *mistake; /* why the record would not wait as its producer means; NULL: none */
 };
 
 /* Turns printed times into the stored forms (time_text.h), which every release reads alike. */
-struct delay_normalized delay_headers_normalize(struct wire_record *record, int64_t now_ms,
+struct delay_normalized delay_headers_normalize(struct wire_record *record,
                                                 struct wire_writer *scratch);
 
 /* Renames the time headers, so that no later delay topic obeys them, and removes the headers that

@@ -301,14 +301,6 @@ bool delay_parse_printed_time(struct wire_bytes text, int64_t *time_ms)
     return true;
 }
 
-bool delay_time_of_date(int64_t number, int64_t *time_ms)
-{
-    int64_t days = 0;
-    bool is_date = count_days(number / 10000, number / 100 % 100, number % 100, &days);
-    *time_ms = days * DAY_MS;
-    return is_date;
-}
-
 /* ---- Printed durations ---- */
 
 /* A list ends with a row without a name. */

@@ -35,7 +35,4 @@ bool delay_parse_printed_time(struct wire_bytes text, int64_t *time_ms);
 /* A negative duration gives 0. */
 bool delay_parse_printed_duration(struct wire_bytes text, int64_t *duration_ms);
 
-/* Reads a number such as 20300131 as the beginning of this day in UTC. */
-bool delay_time_of_date(int64_t number, int64_t *time_ms);
-
 #endif

@@ -45,6 +45,7 @@ static uint64_t loop_read_clock_ns(clockid_t clock)
 static void loop_take_time(struct io_loop *loop)
 {
     loop->now_ns = loop_read_clock_ns(CLOCK_MONOTONIC);
+    loop->boot_ns = loop_read_clock_ns(CLOCK_BOOTTIME);
     loop->wall_ms = (int64_t)(loop_read_clock_ns(CLOCK_REALTIME) / NS_PER_MS);
 }
 
@@ -339,6 +340,11 @@ uint64_t io_clock_ns(const struct io_loop *loop)
 {
     (void)loop;
     return loop_read_clock_ns(CLOCK_MONOTONIC);
+}
+
+uint64_t io_boot_ns(const struct io_loop *loop)
+{
+    return loop->boot_ns;
 }
 
 int64_t io_wall_ms(const struct io_loop *loop)

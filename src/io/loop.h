@@ -41,6 +41,8 @@ void io_loop_stop(struct io_loop *loop);
 uint64_t io_now_ns(const struct io_loop *loop);
 /* Returns the monotonic time now, for measurements. */
 uint64_t io_clock_ns(const struct io_loop *loop);
+/* Returns a monotonic time at the start of the turn that also runs while the machine sleeps. */
+uint64_t io_boot_ns(const struct io_loop *loop);
 /* Returns milliseconds since 1970 at the start of the turn. */
 int64_t io_wall_ms(const struct io_loop *loop);
 /* Returns a random number determined by the loop's seed; not for secrets. */

@@ -72,6 +72,7 @@ struct io_loop {
     int epoll_fd;
     struct io_watch wake; /* an eventfd */
     uint64_t now_ns;
+    uint64_t boot_ns;
     int64_t wall_ms;
     uint64_t turn_end_ns; /* of the last turn */
     bool is_stopped;

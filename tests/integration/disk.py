@@ -5,6 +5,12 @@ import os
 from cluster import BUILD, wait_for
 
 
+def preloading(library):
+    """Returns the variables that load a library of this folder into a broker."""
+    return {"LD_PRELOAD": str(BUILD / f"tests/integration/{library}.so"),
+            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+
+
 class Disk:
     """The disk of one broker; takes effect when the broker starts next."""
 
@@ -13,11 +19,8 @@ class Disk:
         self.control = broker.directory.parent / f"disk{broker.number}"
         self.log_path = broker.directory.parent / f"disk{broker.number}.log"
         os.mkfifo(self.control)
-        broker.environment.update({
-            "LD_PRELOAD": str(BUILD / "tests/integration/fault_disk.so"),
-            "FAULT_DISK_DIRECTORY": str(broker.directory.resolve()),
-            "FAULT_DISK_CONTROL": str(self.control),
-            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"})
+        broker.environment.update(preloading("fault_disk"), FAULT_DISK_DIRECTORY=str(broker.directory.resolve()),
+                                  FAULT_DISK_CONTROL=str(self.control))
 
     def listener(self):
         """Opens the FIFO for writing. Returns None while a broker that was just started does not read it yet."""

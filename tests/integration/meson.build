@@ -4,6 +4,11 @@ fault_disk = shared_module('fault_disk', 'fault_disk.c',
   c_args: '-fno-sanitize=all', # test_fault_disk.py loads it into Python, which lacks libFuzzer's hooks
   dependencies: thread_dependency,
   override_options: ['b_sanitize=none'])
+# Likewise, by test_delay.py.
+fault_clock = shared_module('fault_clock', 'fault_clock.c',
+  name_prefix: '',
+  c_args: ['-D_GNU_SOURCE', '-fno-sanitize=all'],
+  override_options: ['b_sanitize=none'])
 # Likewise, by test_names.py.
 slow_names = shared_module('slow_names', 'slow_names.c',
   name_prefix: '',
@@ -18,4 +23,4 @@ store_driver = executable('store_driver', 'store_driver.c', c_args: '-D_GNU_SOUR
 
 # All that the integration tests run.
 alias_target('integration_programs', flotillad, flotilla, topic_management, fault_disk, slow_names, slow_inflate,
-  store_driver)
+  fault_clock, store_driver)

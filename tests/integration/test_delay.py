@@ -1,6 +1,7 @@
 """A delay topic forwards each committed record to its target once, and not before it is due."""
 import datetime
 import signal
+import struct
 import time
 
 import confluent_kafka
@@ -8,7 +9,7 @@ import pytest
 
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from conftest import show_logs
-from disk import Disk
+from disk import Disk, preloading
 from messages import batch
 from operating import create_on, fitness
 from release_build import RELEASED
@@ -252,21 +253,46 @@ def test_a_chain_counts_deliver_after_again_and_a_later_delay_does_not(cluster):
     assert second.timestamp()[1] >= begin + 700 and len(second.headers()) == 3
 
 
-def test_printed_times_and_near_misses_wait_until_the_clock_is_advanced(cluster):
+def test_printed_times_wait_until_the_clock_is_advanced_and_mistakes_are_refused(cluster):
     make(cluster, "printed")
     make(cluster, "printed.later", "delay.target=printed")
     span = datetime.timedelta(days=2)
     then = datetime.datetime.now(datetime.timezone.utc) + span
-    headers = [("deliver-after", str(span)), ("deliver-at", f"{then:%FT%T%z}"), ("deliver-at", str(then.timestamp() * 1000)),
-               ("deliver-at", "3600000"), ("deliver-at", f"{then:%Y%m%d}"), ("x-delay", "5000")]
+    for header in [("deliver-at", "3600000"), ("deliver-at", f"{then:%Y%m%d}"), ("deliver-at", f"{then:%Y%m%d%H%M}"), ("x-delay", "5000")]:
+        assert send(cluster, "printed.later", [{"headers": [header]}]) == [INVALID_RECORD]
+    headers = [("deliver-after", str(span)), ("deliver-at", f"{then:%FT%T%z}"), ("deliver-at", str(then.timestamp() * 1000)), ("now", "")]
     assert not any(send(cluster, "printed.later", [{"value": header[0], "headers": [header]} for header in headers]))
     brokers = Brokers.of(cluster)
-    assert wait_for(lambda: brokers.read("printed"), "the record without a time") == ["x-delay"]
-    assert sum(broker.metric("flotilla_delayed_near_misses_total") for broker in cluster.brokers.values()) == 3
-    wait_for(lambda: "printed.later has accepted a doubtful record" in cluster.all_logs(), "the line in the log")
+    assert wait_for(lambda: brokers.read("printed"), "the record without a time") == ["now"]
     cluster.tool("fault", "advance-clock", "--by", "3d")
     read(cluster, "printed", len(headers))
     cluster.tool("fault", "clear")
+
+
+def test_a_record_without_a_key_gets_one_if_the_target_is_compacted_meanwhile(cluster):
+    make(cluster, "keyed.later", "delay.target=keyed")
+    assert not any(send(cluster, "keyed.later", [{"value": "none"}, {"key": "own", "value": "own"}]))
+    make(cluster, "keyed", "cleanup.policy=compact")
+    assert [message.key() for message in read(cluster, "keyed", 2)] == [b"keyed.later-0@0", b"own"]
+
+
+@pytest.mark.parametrize("counts_the_sleep", [True, False], ids=["suspended machine", "paused virtual machine"])
+def test_a_single_broker_takes_records_after_its_machine_has_slept(make_cluster, tmp_path, counts_the_sleep):
+    cluster = make_cluster(size=1)
+    shifts = tmp_path / "clocks"
+    shifts.write_bytes(bytes(16))
+    cluster.brokers[1].environment.update(preloading("fault_clock"), FAULT_CLOCK_FILE=str(shifts))
+    make(cluster.start(), "slept")
+    make(cluster, "slept.later", "delay.target=slept")
+    assert not any(send(cluster, "slept.later", [{"value": "before", "headers": {"deliver-after": "1h"}}]))
+    night = 8 * 3600
+    with shifts.open("r+b") as file:
+        file.write(struct.pack("qq", night, night if counts_the_sleep else 0))
+    assert not any(send(cluster, "slept.later", [{"value": "after", "headers": {"deliver-after": "1h"}},
+                                                 {"value": "overdue", "headers": {"deliver-at": "0"}}]))
+    expected = {"before", "overdue"} if counts_the_sleep else {"overdue"}  # a jump counts only after five minutes
+    wait_for(lambda: set(Brokers.of(cluster).read("slept")) == expected, "the due records")
+    assert read(cluster, "slept.later", 2)[1].timestamp()[1] > now_ms() + (night - 600) * 1000
 
 
 def test_a_round_follows_a_corrected_target(make_cluster):

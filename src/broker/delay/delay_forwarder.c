@@ -525,9 +525,9 @@ static void take_turn(struct io_timer *timer)
         partition->state == PARTITION_RUNNING && !shard->is_closing &&
         replica_group_is_running(shard->replicas, partition->spec.raft_group_id) &&
         cluster_time(shard, &time)) {
-        forwarder->doubts_time = time.latest_ms - time.earliest_ms > DELAY_DOUBT_MS_MAX;
+        forwarder->doubts_time = delay_doubts_time(shard, time);
         if (forwarder->doubts_time) { /* keeps a doubted step out of the timestamps */
-            int64_t steady_ms = steady_clock_ms(&shard->steady_clock, now_ns(forwarder));
+            int64_t steady_ms = steady_clock_ms(&shard->steady_clock, io_boot_ns(shard->loop));
             steady_ms = steady_ms > time.earliest_ms ? steady_ms : time.earliest_ms;
             time.latest_ms = steady_ms < time.latest_ms ? steady_ms : time.latest_ms;
         }

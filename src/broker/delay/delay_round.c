@@ -237,16 +237,22 @@ static void choose_partitions(struct delay_round *round, const struct partition_
     qsort(round->copies, count, sizeof *round->copies, by_partition_and_time);
 }
 
-static void add_record(struct wire_batch_writer *writer, const struct wire_record *record,
-                       const struct partition_spec *source, int64_t offset)
+/* Producers may omit the key until the target is compacted, and compaction removes a record without
+ * one.  So such a record gets its origin as the key, which no other record has. */
+static void add_record(struct wire_batch_writer *writer, struct wire_record record,
+                       const struct delay_sending *sending, int64_t offset)
 {
+    const struct partition_spec *source = sending->source;
     char origin[ORIGIN_BYTES_MAX];
     int length = snprintf(origin, sizeof origin, "%s-%" PRIu32 "@%" PRId64, source->topic,
                           source->partition, offset);
     const struct wire_header header = {
         {(const uint8_t *)DELAY_HEADER_ORIGIN, sizeof DELAY_HEADER_ORIGIN - 1},
         {(const uint8_t *)origin, length}};
-    wire_batch_writer_add_record(writer, record, &header, 1);
+    if (record.key.length < 0 && sending->target->needs_keys) {
+        record.key = header.value;
+    }
+    wire_batch_writer_add_record(writer, &record, &header, 1);
 }
 
 struct buf *delay_round_take_batch(struct delay_round *round, const struct delay_sending *sending,
@@ -273,7 +279,7 @@ struct buf *delay_round_take_batch(struct delay_round *round, const struct delay
             delay_headers_spend(&record, sending->target->delays, &headers);
         }
         size_t position = wire_writer_length(&writer.writer);
-        add_record(&writer, &record, sending->source, copy->entry.offset);
+        add_record(&writer, record, sending, copy->entry.offset);
         may_compress &=
             wire_writer_length(&writer.writer) - position <= sending->target->record_bytes_max;
         compression = compression != WIRE_COMPRESSION_NONE ? compression : copy->compression;

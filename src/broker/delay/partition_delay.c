@@ -45,23 +45,8 @@ static bool has_room(const struct partition *partition, enum topic_writer writer
            (delay_status_of(partition, &status) && status.is_complete && status.waiting_count == 0);
 }
 
-struct findings {
-    bool has_printed_times;
-    uint64_t near_miss_count;
-    const char *near_miss; /* the last one */
-};
-
-static void add_finding(struct findings *findings, struct delay_normalized normalized)
-{
-    findings->has_printed_times |= normalized.has_changed;
-    if (normalized.near_miss != NULL) {
-        findings->near_miss_count++;
-        findings->near_miss = normalized.near_miss;
-    }
-}
-
 static enum wire_error check_records(const struct partition *partition, struct produce_item *item,
-                                     struct findings *findings, const char **message)
+                                     bool *has_printed_times, const char **message)
 {
     const struct cluster_delay_limits limits =
         cluster_delay_limits(partition->shard->metadata, &partition->spec.topic_id);
@@ -78,8 +63,11 @@ static enum wire_error check_records(const struct partition *partition, struct p
         } else if (limits.needs_key && record.key.length < 0) {
             *message = "A topic behind delay.target is compacted, so every record needs a key.";
         } else {
-            add_finding(findings, delay_headers_normalize(&record, item->append_time_ms, &headers));
-            *message = delay_record_due(&item->batch, &record, &due_ms);
+            struct delay_normalized normalized = delay_headers_normalize(&record, &headers);
+            *has_printed_times |= normalized.has_changed;
+            *message = normalized.mistake != NULL
+                           ? normalized.mistake
+                           : delay_record_due(&item->batch, &record, &due_ms);
         }
     }
     if (wire_record_reader_at_limit(reader)) {
@@ -104,7 +92,7 @@ static void normalize(struct produce_item *item)
     wire_writer_init(&headers, 256);
     wire_batch_writer_begin_like(&writer, &item->batch);
     while (wire_record_reader_next(reader, &record)) {
-        (void)delay_headers_normalize(&record, item->append_time_ms, &headers);
+        (void)delay_headers_normalize(&record, &headers);
         wire_batch_writer_add_record(&writer, &record, NULL, 0);
     }
     wire_record_reader_close(reader);
@@ -117,44 +105,42 @@ static void normalize(struct produce_item *item)
     produce_item_replace_batch(item, wire_batch_writer_compress_fast(&writer, codec));
 }
 
-static bool may_log(const struct partition *partition, const char *message)
+/* librdkafka shows its user only the error's name, and not the message of the response. */
+static void log_refusal(const struct partition *partition, const char *message)
 {
     struct broker_shard *shard = partition->shard;
     const char *topic = partition->spec.topic;
     uint64_t source = line_limit_source(line_limit_source(LINE_LIMIT_SOURCE, topic, strlen(topic)),
                                         message, strlen(message));
     uint64_t suppressed = 0;
-    return line_limit_allows_source(&shard->delay_lines, io_now_ns(shard->loop), source,
-                                    &suppressed);
-}
-
-/* librdkafka shows its user only the error's name, and not the message of the response. */
-static void log_refusal(const struct partition *partition, const char *message)
-{
-    if (may_log(partition, message)) {
-        trace_warn("delay topic %s has refused a batch: %s", partition->spec.topic, message);
+    if (line_limit_allows_source(&shard->delay_lines, io_now_ns(shard->loop), source,
+                                 &suppressed)) {
+        trace_warn("delay topic %s has refused a batch: %s", topic, message);
     }
 }
 
 static enum wire_error take_records(struct partition *partition, struct produce_item *item,
                                     const char **message)
 {
-    struct findings findings = {0};
-    enum wire_error error = check_records(partition, item, &findings, message);
+    bool has_printed_times = false;
+    enum wire_error error = check_records(partition, item, &has_printed_times, message);
     if (error != WIRE_ERROR_NONE) {
         log_refusal(partition, *message);
         return error;
     }
     item->has_valid_delays = true;
-    counter_add(&partition->shard->stats.delay.near_misses, findings.near_miss_count);
-    if (findings.near_miss != NULL && may_log(partition, findings.near_miss)) {
-        trace_warn("delay topic %s has accepted a doubtful record: %s", partition->spec.topic,
-                   findings.near_miss);
-    }
-    if (findings.has_printed_times) {
+    if (has_printed_times) {
         normalize(item);
     }
     return WIRE_ERROR_NONE;
+}
+
+/* A jump of a single broker's clock mostly means that its virtual machine was paused, and no other
+ * clock could end the doubt.  So such a broker goes on: its records are late, and never early. */
+bool delay_doubts_time(const struct broker_shard *shard, struct time_range time)
+{
+    return time.latest_ms - time.earliest_ms > DELAY_DOUBT_MS_MAX &&
+           cluster_broker_count(shard->metadata) > 1;
 }
 
 /* Stamps the batch with its times (delay/due.h), and checks its records. */
@@ -165,7 +151,7 @@ static enum wire_error stamp(struct partition *partition, struct produce_item *i
     bool is_checked = topic_check_binds(TOPIC_CHECK_DELAY, produce_item_writer(item));
     struct time_range time;
     bool is_known = cluster_time(shard, &time);
-    if (!is_known || time.latest_ms - time.earliest_ms > DELAY_DOUBT_MS_MAX) {
+    if (!is_known || delay_doubts_time(shard, time)) {
         *message = "The brokers do not agree on the time yet: compare their clocks.";
         if (is_known) {
             log_refusal(partition, *message);

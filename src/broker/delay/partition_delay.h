@@ -11,6 +11,7 @@
 #define BROKER_DELAY_PARTITION_DELAY_H
 
 #include "broker/partition/partition_state.h"
+#include "broker/state/steady_clock.h"
 #include "delay/progress.h"
 
 /* With clocks further apart, a stamp would be a guess. */
@@ -31,6 +32,9 @@ static inline struct partition_delay *delay_of(const struct partition *partition
 {
     return partition_attached(partition, &delay_feature);
 }
+
+/* Returns true when the clocks are so far apart that delay topics refuse records. */
+bool delay_doubts_time(const struct broker_shard *shard, struct time_range time);
 
 /* Starts, wakes or ends the forwarder, as the partition now needs. */
 void delay_forwarder_follow(struct partition *partition);

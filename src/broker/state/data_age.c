@@ -23,7 +23,8 @@ int64_t data_age_deletion_time_ms(struct broker_shard *shard)
 
 struct time_range data_age_steady_time(struct broker_shard *shard)
 {
-    return steady_clock_read(&shard->steady_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop));
+    return steady_clock_read(&shard->steady_clock, io_wall_ms(shard->loop),
+                             io_boot_ns(shard->loop));
 }
 
 static void start(struct broker_shard *shard)

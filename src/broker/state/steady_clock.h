@@ -2,7 +2,7 @@
  *
  * steady_clock.h -- this broker's opinion of the time for delayed records: the wall clock, whose
  * jumps count only when they have lasted for AGE_CLOCK_PATIENCE_NS.  Until then either time may be
- * right, and the range holds both.
+ * right, and the range holds both.  now_ns is io_boot_ns(), so a suspended machine causes no jump.
  *
  * The age clock would not do.  It lags after every start, and follows a jump backward at once,
  * which would shorten the delay of the records that are appended then.

@@ -27,7 +27,7 @@ static void check_passage(const struct wire_batch *batch, struct wire_bytes head
     int64_t due_ms;
     wire_writer_init(&stored, 1);
     wire_writer_init(&forwarded, 1);
-    (void)delay_headers_normalize(&record, batch->max_timestamp, &stored);
+    (void)delay_headers_normalize(&record, &stored);
     delay_headers_spend(&record, false, &forwarded);
     ensure(delay_record_due(batch, &record, &due_ms) == NULL && due_ms == batch->max_timestamp);
     wire_writer_free(&stored);

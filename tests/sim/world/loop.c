@@ -282,6 +282,12 @@ uint64_t io_clock_ns(const struct io_loop *loop)
     return host_clock_ns(loop->host) + loop->blocked_ns;
 }
 
+/* No simulated machine sleeps. */
+uint64_t io_boot_ns(const struct io_loop *loop)
+{
+    return io_now_ns(loop);
+}
+
 int64_t io_wall_ms(const struct io_loop *loop)
 {
     return loop->wall_ms;

@@ -12,11 +12,10 @@
 
 #include <cmocka.h>
 
-#define NOW_MS INT64_C(1893456000000) /* 2030-01-01 */
 #define WINTER "1893916800000"
 #define SUMMER "1910000001250"
 
-enum change { ENTERS, ENTERS_AS_NEAR_MISS, LEAVES, LEAVES_FOR_CHAIN };
+enum change { ENTERS, IS_MISTAKE, LEAVES, LEAVES_FOR_CHAIN };
 
 /* Headers are written as "name=value;". */
 static void check(enum change change, const char *before, const char *after)
@@ -36,8 +35,8 @@ static void check(enum change change, const char *before, const char *after)
     if (change >= LEAVES) {
         delay_headers_spend(&record, change == LEAVES_FOR_CHAIN, &scratch);
     } else {
-        assert_int_equal(delay_headers_normalize(&record, NOW_MS, &scratch).near_miss != NULL,
-                         change == ENTERS_AS_NEAR_MISS);
+        assert_int_equal(delay_headers_normalize(&record, &scratch).mistake != NULL,
+                         change == IS_MISTAKE);
     }
     char text[256] = "";
     for (; wire_header_take(&record.headers, &header); record.header_count--) {
@@ -141,7 +140,7 @@ static void ambiguous_values_are_not_guessed(void **state)
     char values[] = "2030-01-06|2030-01-06T09:00|2030-01-06 09:00:00 CST|2030-01-06T09:00+1|"
                     "2030-01-06T09:00+01:|2030-01-06T09:00+0160|2030-01-06T09:00+01 30|"
                     "2030-01-06T09:00Z[|Sun Jan 06 09:00:00 CET 2030|Sun Jan 06 2030|"
-                    "Sun, 30 Feb 2030 08:00:00 GMT|Sun, 6 Foo 2030 08:00:00 GMT|\"|-|30|1:30|1M|"
+                    "Sun, 30 Feb 2030 08:00:00 GMT|Sun, 6 Foo 2030 08:00:00 GMT|\"|-|1|1:30|1M|"
                     "1min|1h30|P|PT|P1M|P1Y|P1DT|PT1H-1M|PT-1H1M|1 day";
     for (char *text = strtok(values, "|"); text != NULL; text = strtok(NULL, "|")) {
         check_value(DELAY_HEADER_AT, text, NULL);
@@ -149,23 +148,25 @@ static void ambiguous_values_are_not_guessed(void **state)
     }
 }
 
-static void near_misses_are_noted(void **state)
+static void headers_that_would_deliver_early_are_mistakes(void **state)
 {
     (void)state;
-    static const char *const names[] = {"Deliver-After=1h;", "deliver_at=1;", "deliverAfter=1h;",
-                                        "x-delay=5000;"};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        check(ENTERS_AS_NEAR_MISS, names[i], names[i]);
+    static const char *const mistakes[] = {"Deliver-After=1h;",
+                                           "deliver_at=1;",
+                                           "deliverAfter=1h;",
+                                           "x-delay=5000;",
+                                           "deliver-at=30;",
+                                           "deliver-at=3600000;",
+                                           "deliver-at=20300102;",
+                                           "deliver-at=203001310800;",
+                                           "deliver-at=30;deliver-at=1;"};
+    for (size_t i = 0; i < sizeof mistakes / sizeof mistakes[0]; i++) {
+        check(IS_MISTAKE, mistakes[i], mistakes[i]);
     }
-    check(ENTERS_AS_NEAR_MISS, "deliver-at=3600000;", "deliver-at=1893459600000;");
-    check(ENTERS_AS_NEAR_MISS, "deliver-at=20300102;", "deliver-at=1893542400000;");
-    check(ENTERS_AS_NEAR_MISS, "deliver-at=20330131;", "deliver-at=1925078400000;");
-    check(ENTERS_AS_NEAR_MISS, "deliver-at=203001310800;", "deliver-at=203001310800;");
-    check(ENTERS_AS_NEAR_MISS, "deliver-at=10000101;", "deliver-at=1893466000101;");
     check(ENTERS, "x-delay=1;deliver-at=1;", "x-delay=1;deliver-at=1;");
     check_value(DELAY_HEADER_AT, "1970-01-02T00:00:00Z", NULL);
     check_value(DELAY_HEADER_SPENT_AT, "PT1S", NULL);
-    check_value("a-name-that-is-longer-than-any-near-miss", "", NULL);
+    check_value("a-name-that-is-longer-than-any-mistaken-one", "", NULL);
 }
 
 static void forwarding_spends_the_times_and_replaces_its_own_headers(void **state)
@@ -184,7 +185,7 @@ int main(void)
         cmocka_unit_test(printed_times_become_milliseconds),
         cmocka_unit_test(printed_durations_become_milliseconds),
         cmocka_unit_test(ambiguous_values_are_not_guessed),
-        cmocka_unit_test(near_misses_are_noted),
+        cmocka_unit_test(headers_that_would_deliver_early_are_mistakes),
         cmocka_unit_test(forwarding_spends_the_times_and_replaces_its_own_headers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
