@@ -48,7 +48,7 @@ CODECS = (
     Codec("control-log", "CONTROL_LOG_FORMAT_VERSION", "log/control_log.c",
           r"\w+_slot_crc|record_type_of|start_record|\w*append_\w+|\w+_encode", "log_record_type"),
     Codec("start-move", LEVEL, "log/positions.c"),
-    Codec("index", "INDEX_VERSION", "log/index.c"),
+    Codec("index", "INDEX_VERSION|CLUSTER_LEVEL_SAFE_DEFAULTS", "log/index.c"),
     Codec("compaction-points", "POINTS_VERSION", "log/compaction/compact_points.c"),
     Codec("write-ahead", r"WAL_FORMAT_VERSION_\w+", "log/wal/wal_format.[ch]",
           "crc_of|wal_whole_blocks|wal_generation_position|take_extents",
@@ -58,6 +58,8 @@ CODECS = (
     Codec("snapshot-envelope", "ENVELOPE_VERSION", "replica/snapshots.c"),
     Codec("partition-snapshot", LEVEL, "broker/partition/partition_snapshot.c broker/partition_feature_table.c broker/tier/tier_feature.c "
           "broker/mirror/partition_mirror.c", rows=r"\.snapshot_mark = .*|&mirror_feature,\s+&tier_feature"),
+    Codec("time-audit", "CLUSTER_LEVEL_SAFE_DEFAULTS", "broker/partition/understated_times.c broker/partition/time_audit.c",
+          "snapshot_write", rows=r"\.snapshot_mark = .*"),
     Codec("producer-snapshot", "SNAPSHOT_VERSION", "producer/snapshot.c"),
     Codec("mirror-note", "NOTE_KIND", "broker/mirror/partition_mirror.c", enums="mirror_phase"),
     Codec("delay-progress", "PROGRESS_VERSION|SPREADING_VERSION", "delay/progress.c broker/delay/delay_round.c",

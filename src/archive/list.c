@@ -258,8 +258,9 @@ int64_t archive_list_expired_end(const struct archive_list *list, int64_t retent
     uint64_t left_bytes = later_bytes + archive_list_bytes(list);
     for (size_t i = 0; i < archive_list_count(list); i++) {
         const struct archive_entry *entry = &list->entries[i];
-        int64_t newest_ms = entry->object.max_timestamp_ms >= 0 ? entry->object.max_timestamp_ms
-                                                                : entry->uploaded_ms;
+        int64_t newest_ms = entry->object.max_timestamp_ms > entry->uploaded_ms
+                                ? entry->object.max_timestamp_ms
+                                : entry->uploaded_ms;
         left_bytes -= archive_object_bytes(&entry->object);
         bool is_old = retention_ms >= 0 && now_ms - newest_ms > retention_ms;
         bool is_much = retention_bytes >= 0 && left_bytes >= (uint64_t)retention_bytes;

@@ -20,7 +20,8 @@
 
 struct archive_entry {
     struct archive_object object;
-    int64_t uploaded_ms;  /* the age of records without a timestamp counts from here */
+    int64_t
+        uploaded_ms; /* the age of batches without a timestamp counts from here; 0: it has none */
     int32_t leader_epoch; /* of all its batches: an object of this list never spans two terms */
 };
 

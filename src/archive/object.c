@@ -132,6 +132,8 @@ static void note_batch(struct archive_writer *writer, const struct wire_batch *b
     }
     struct archive_chunk *chunk = &trailer->chunks[trailer->chunk_count - 1];
     extend_chunk(chunk, batch);
+    writer->has_undated_batch =
+        writer->has_undated_batch || (batch->record_count > 0 && batch->max_timestamp < 0);
     trailer->end_offset = chunk->end_offset;
     writer->batch_bytes += batch->total_bytes;
 }

@@ -93,7 +93,8 @@ void archive_trailer_free(struct archive_trailer *trailer);
 struct archive_writer {
     struct archive_trailer trailer; /* so far; end_offset is that of the last batch */
     uint32_t batch_bytes;           /* so far */
-    uint32_t chunk_bytes;           /* private, like all fields below */
+    bool has_undated_batch;
+    uint32_t chunk_bytes; /* private, like all fields below */
     uint32_t chunk_capacity;
     uint32_t term_capacity;
     uint32_t transaction_capacity;

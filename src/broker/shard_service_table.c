@@ -29,6 +29,7 @@
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/partition/record_read.h"
+#include "broker/partition/time_audit.h"
 #include "broker/peer/generation_keeper.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_presence.h"
@@ -77,6 +78,7 @@ const struct shard_service *const shard_service_table[] = {
     &data_age_service,
     &start_wait_service, /* before any other delayed operation */
     &disk_space_service, /* before the first write */
+    &time_audit_service, /* before the partitions, which leave its queue when they are freed */
     &archive_store_service,
     &leader_feed_service,
     &leader_call_service,

@@ -39,6 +39,13 @@ int16_t cluster_feature_level(const struct cluster_metadata *metadata, enum clus
     return metadata->raised_levels[feature];
 }
 
+bool cluster_group_predates_true_times(const struct cluster_metadata *metadata,
+                                       uint64_t raft_group_id)
+{
+    return metadata->first_group_id_of_level_17 == 0 ||
+           raft_group_id < metadata->first_group_id_of_level_17;
+}
+
 int64_t cluster_features_epoch(const struct cluster_metadata *metadata)
 {
     int64_t sum = 0;
@@ -49,10 +56,12 @@ int64_t cluster_features_epoch(const struct cluster_metadata *metadata)
 }
 
 /* Leaves out the features with level 0, which another build may not know. */
-static void write_record(const int16_t levels[CLUSTER_FEATURES], struct wire_writer *writer)
+static void write_record(const int16_t levels[CLUSTER_FEATURES],
+                         uint64_t first_group_id_of_level_17, struct wire_writer *writer)
 {
     struct features_raised_record_feature features[CLUSTER_FEATURES];
-    struct features_raised_record record = {.features = features};
+    struct features_raised_record record = {
+        .features = features, .first_group_id_of_level17 = (int64_t)first_group_id_of_level_17};
     for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
         if (levels[feature] > 0) {
             features[record.features_count++] = (struct features_raised_record_feature){
@@ -61,8 +70,10 @@ static void write_record(const int16_t levels[CLUSTER_FEATURES], struct wire_wri
             };
         }
     }
-    cluster_record_begin(writer, CLUSTER_RECORD_FEATURES_RAISED);
-    features_raised_record_encode(&record, CLUSTER_RECORD_VERSION, writer);
+    int16_t version = first_group_id_of_level_17 > 0 ? CLUSTER_RECORD_FEATURES_SNAPSHOT_VERSION
+                                                     : CLUSTER_RECORD_VERSION;
+    cluster_record_begin_version(writer, CLUSTER_RECORD_FEATURES_RAISED, version);
+    features_raised_record_encode(&record, version, writer);
 }
 
 bool cluster_features_write_raise(const struct cluster_metadata *metadata,
@@ -78,7 +89,7 @@ bool cluster_features_write_raise(const struct cluster_metadata *metadata,
         }
     }
     if (rises) {
-        write_record(higher, record);
+        write_record(higher, 0, record);
     }
     return rises;
 }
@@ -89,7 +100,7 @@ size_t features_write_snapshot(struct wire_writer *writer, const struct cluster_
         return 0; /* builds without feature levels must read this snapshot */
     }
     size_t position = cluster_record_frame_begin(writer);
-    write_record(metadata->raised_levels, writer);
+    write_record(metadata->raised_levels, metadata->first_group_id_of_level_17, writer);
     cluster_record_frame_end(writer, position);
     return 1;
 }
@@ -114,6 +125,12 @@ bool features_apply(struct cluster_metadata *metadata, struct wire_cursor *curso
         if (record.features[i].level > cluster_feature_level(metadata, feature)) {
             metadata->raised_levels[feature] = record.features[i].level;
         }
+    }
+    if (metadata->first_group_id_of_level_17 == 0 &&
+        cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_SAFE_DEFAULTS) {
+        metadata->first_group_id_of_level_17 = record.first_group_id_of_level17 > 0
+                                                   ? (uint64_t)record.first_group_id_of_level17
+                                                   : metadata->next_group_id;
     }
     return true;
 }

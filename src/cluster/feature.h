@@ -65,6 +65,10 @@ extern const struct cluster_feature_row cluster_feature_table[CLUSTER_FEATURES];
 enum cluster_feature cluster_feature_find(struct wire_string name);
 int16_t cluster_feature_level(const struct cluster_metadata *metadata,
                               enum cluster_feature feature);
+/* Returns true when the partition was created below level 17.  A broker that did not derive the
+ * timestamps of batch headers from their records may then have led it. */
+bool cluster_group_predates_true_times(const struct cluster_metadata *metadata,
+                                       uint64_t raft_group_id);
 /* Returns a number that grows with every change of a level. */
 int64_t cluster_features_epoch(const struct cluster_metadata *metadata);
 

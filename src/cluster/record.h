@@ -68,6 +68,8 @@ enum cluster_record_place {
 /* Only for records with an explicit assignment, which need CLUSTER_LEVEL_BALANCE. */
 #define CLUSTER_RECORD_EXPLICIT_VERSION 1
 #define CLUSTER_RECORD_TOPIC_STATE_EXPLICIT_VERSION 3
+/* Written into snapshots from CLUSTER_LEVEL_SAFE_DEFAULTS on. */
+#define CLUSTER_RECORD_FEATURES_SNAPSHOT_VERSION 1
 
 /* Maximum memory for the arrays of a decoded record. */
 #define CLUSTER_RECORD_DECODED_BYTES(length) (4096 + (size_t)(length)*32)

@@ -57,7 +57,7 @@ static void finish_with_tail(struct search *search)
         }
         if (entry->max_timestamp >= find->timestamp_ms &&
             entry->first_offset >= search->from_offset &&
-            entry->end_offset > log->history.start_offset) {
+            entry->end_offset > search->start_offset) {
             batch = entry->payload;
             break;
         }
@@ -145,7 +145,8 @@ static struct log_segment *next_candidate(const struct search *search)
         struct log_segment *segment = log->segments[i];
         uint64_t end_offset =
             segment->end_offset < saved_offset ? segment->end_offset : saved_offset;
-        if (end_offset > search->from_offset && end_offset > segment->base_offset &&
+        if (end_offset > search->from_offset && end_offset > search->start_offset &&
+            end_offset > segment->base_offset &&
             segment->base_offset < search->find->limit_offset &&
             segment->max_timestamp >= search->find->timestamp_ms) {
             return segment;
@@ -159,7 +160,8 @@ static void step(struct search *search)
     struct log_find_time *find = search->find;
     struct log *log = find->log;
     search->truncations = log->truncations;
-    search->start_offset = log->history.start_offset;
+    search->start_offset = log->history.start_offset > find->from_offset ? log->history.start_offset
+                                                                         : find->from_offset;
     struct log_segment *segment = next_candidate(search);
     if (segment == NULL) {
         finish_with_tail(search);
@@ -174,6 +176,10 @@ static void step(struct search *search)
         log_index_before_time(&segment->index, find->timestamp_ms);
     search->end = log_segment_saved_bytes(log, segment);
     search->position = entry != NULL ? entry->position : 0;
+    entry = log_index_floor(&segment->index, search->start_offset);
+    if (entry != NULL && entry->position > search->position) {
+        search->position = entry->position;
+    }
     if (search->position > search->end) {
         search->position = search->end;
     }

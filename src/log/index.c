@@ -3,7 +3,7 @@
  * index.c -- the sparse index in memory and its file.
  *
  * The file holds a head {magic, version, checksum of the rest of the head, checksum of the entries,
- * count, summary} and the entries relative to the base offset, all big-endian.
+ * count, flags, summary} and the entries relative to the base offset, all big-endian.
  */
 #include "log/index.h"
 
@@ -16,6 +16,8 @@
 
 #define INDEX_MAGIC 0x464c4958u /* "FLIX" */
 #define INDEX_VERSION 1u
+/* A flag of the head.  Builds without feature level 17 ignore the flags, and write none. */
+#define INDEX_ALL_DATED 1u
 #define CHECKED_FROM 12 /* first byte that the head's checksum covers */
 
 void log_index_init(struct log_index *index, uint64_t interval_bytes, uint64_t covered_from)
@@ -165,7 +167,7 @@ struct buf *log_index_encode(const struct log_index *index, const struct log_sum
     uint8_t *checked = head + CHECKED_FROM;
     at = put_uint32(checked, crc32c(0, entries, length - LOG_INDEX_HEAD_BYTES));
     at = put_uint32(at, index->count);
-    at = put_uint32(at, 0);
+    at = put_uint32(at, summary->is_all_dated ? INDEX_ALL_DATED : 0);
     at = put_uint64(at, summary->base_offset);
     at = put_uint64(at, summary->end_offset);
     at = put_uint64(at, summary->size_bytes);
@@ -200,7 +202,7 @@ static bool decode_head(const uint8_t *data, size_t length, struct index_head *h
     }
     head->entries_crc = wire_read_uint32(&cursor);
     head->count = wire_read_uint32(&cursor);
-    wire_read_uint32(&cursor);
+    head->summary.is_all_dated = (wire_read_uint32(&cursor) & INDEX_ALL_DATED) != 0;
     head->summary.base_offset = (uint64_t)wire_read_int64(&cursor);
     head->summary.end_offset = (uint64_t)wire_read_int64(&cursor);
     head->summary.size_bytes = (uint64_t)wire_read_int64(&cursor);

@@ -50,6 +50,7 @@ struct log_summary {
     uint64_t size_bytes;
     int64_t max_timestamp; /* INT64_MIN: no record */
     uint64_t max_timestamp_offset;
+    bool is_all_dated; /* see struct log_segment */
 };
 
 void log_index_init(struct log_index *index, uint64_t interval_bytes, uint64_t covered_from);

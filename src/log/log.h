@@ -330,11 +330,12 @@ int log_fetch_records(struct log *log, uint64_t offset, uint64_t limit_offset, u
                       struct log_fetched *fetched, struct log_wait *wait);
 void log_fetched_release(struct log_fetched *fetched);
 
-/* Finds the batch that holds the first record with timestamp >= timestamp_ms below limit_offset.
+/* Finds the first batch from from_offset to limit_offset whose header reaches timestamp_ms.
  * done is called once with the batch's bytes, which may be compressed; the caller looks for the
  * record.  batch.length_bytes is 0 when no batch matches. */
 struct log_find_time {
     int64_t timestamp_ms;
+    uint64_t from_offset;
     uint64_t limit_offset;
     void (*done)(struct log_find_time *find, int result, struct buf_slice batch);
     struct io_work work; /* private to the log, like all fields below */

@@ -312,6 +312,7 @@ static bool take_summary(struct recovery *recovery, struct log_segment *segment,
         segment->size_bytes = file_size;
         segment->max_timestamp = summary.max_timestamp;
         segment->max_timestamp_offset = summary.max_timestamp_offset;
+        segment->is_all_dated = summary.is_all_dated;
         segment->index.covered_from = file_size;
     }
     return valid;
@@ -331,6 +332,7 @@ static int recover_closed(struct recovery *recovery, struct log_segment *segment
         segment->size_bytes = 0;
         segment->end_offset = segment->base_offset;
         segment->max_timestamp = INT64_MIN;
+        segment->is_all_dated = true;
         struct log_verified verified;
         int result = log_verify_segment(segment, &recovery->state.history, file_size, &verified);
         if (result != 0) {
@@ -375,6 +377,7 @@ static int recover_last(struct recovery *recovery, struct log_segment *segment, 
         segment->end_offset = checkpoint->offset;
         segment->max_timestamp = checkpoint->max_timestamp;
         segment->max_timestamp_offset = checkpoint->max_timestamp_offset;
+        segment->is_all_dated = checkpoint->position == 0; /* a checkpoint does not tell */
         segment->index.covered_from = checkpoint->position;
     }
     struct log_verified verified;

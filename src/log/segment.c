@@ -23,6 +23,7 @@ struct log_segment *log_segment_new(uint64_t base_offset, uint64_t index_interva
     segment->end_offset = base_offset;
     segment->max_timestamp = INT64_MIN;
     segment->max_timestamp_offset = base_offset;
+    segment->is_all_dated = true;
     segment->first_timestamp = -1;
     list_init(&segment->waiters);
     log_index_init(&segment->index, index_interval_bytes, 0);
@@ -84,6 +85,8 @@ void log_segment_note(struct log_segment *segment, const struct wire_batch *head
         segment->max_timestamp = head->max_timestamp;
         segment->max_timestamp_offset = base_offset;
     }
+    segment->is_all_dated =
+        segment->is_all_dated && (head->record_count == 0 || head->max_timestamp >= 0);
     segment->has_empty_batches = segment->has_empty_batches || head->record_count == 0;
     segment->size_bytes += head->total_bytes;
     segment->end_offset = log_scan_end_offset(head);
@@ -110,10 +113,12 @@ int64_t log_segment_age_ms(const struct log_segment *segment, int64_t wall_ms, u
     if (segment->max_timestamp == INT64_MIN) {
         return INT64_MAX;
     }
-    if (segment->max_timestamp >= 0) {
-        return wall_ms - segment->max_timestamp;
+    int64_t idle_ms = log_segment_idle_ms(segment, wall_ms, now_ns);
+    if (segment->max_timestamp < 0) {
+        return idle_ms;
     }
-    return log_segment_idle_ms(segment, wall_ms, now_ns);
+    int64_t dated_ms = wall_ms - segment->max_timestamp;
+    return segment->is_all_dated || dated_ms < idle_ms ? dated_ms : idle_ms;
 }
 
 int64_t log_segment_idle_ms(const struct log_segment *segment, int64_t wall_ms, uint64_t now_ns)
@@ -132,6 +137,7 @@ struct log_summary log_segment_summary(const struct log_segment *segment)
         .size_bytes = segment->size_bytes,
         .max_timestamp = segment->max_timestamp,
         .max_timestamp_offset = segment->max_timestamp_offset,
+        .is_all_dated = segment->is_all_dated,
     };
 }
 

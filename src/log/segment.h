@@ -40,6 +40,7 @@ struct log_segment {
     uint64_t submitted_bytes; /* length that the stream has taken.  Invariant: <= size_bytes */
     int64_t max_timestamp;    /* INT64_MIN: no record */
     uint64_t max_timestamp_offset;
+    bool is_all_dated; /* false: a batch has no timestamp, or that is unknown */
     /* Timestamp of the first batch, if this was the active segment when the log was opened and the
      * timestamp is credible; else negative. */
     int64_t first_timestamp;
@@ -90,9 +91,9 @@ char *log_path(const char *directory, const char *name);
 void log_segment_note(struct log_segment *segment, const struct wire_batch *head);
 /* Sets first_timestamp from the open file.  May block. */
 void log_segment_find_first_timestamp(struct log_segment *segment);
-/* Returns the age of the newest record.  Records without a timestamp are as old as the last append,
- * as in Kafka.  The age is negative for a timestamp in the future, and INT64_MAX when the segment
- * has no record. */
+/* Returns the age of the newest record.  Batches without a timestamp are as old as the last append.
+ * The age is negative for a timestamp in the future, and INT64_MAX when the segment has no record.
+ */
 int64_t log_segment_age_ms(const struct log_segment *segment, int64_t wall_ms, uint64_t now_ns);
 /* Returns the time since the last append. */
 int64_t log_segment_idle_ms(const struct log_segment *segment, int64_t wall_ms, uint64_t now_ns);

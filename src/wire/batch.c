@@ -77,23 +77,21 @@ static const char *check_head(const struct wire_batch *batch)
     return NULL;
 }
 
-static int32_t skip(struct wire_cursor *cursor, int32_t first, int32_t end,
-                    const struct wire_schema_ids *ids)
+const char *wire_batch_check_records(const struct wire_batch *batch,
+                                     struct wire_record_summary *summary)
 {
-    return ids == NULL ? wire_records_skip_valid(cursor, first, end)
-                       : wire_records_skip_noted(cursor, first, end, ids);
-}
-
-const char *wire_batch_check_records(const struct wire_batch *batch, struct wire_schema_ids *ids)
-{
+    struct wire_record_summary unwanted = wire_record_summary_new(NULL);
+    summary = summary != NULL ? summary : &unwanted;
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, batch->data + WIRE_BATCH_HEAD_BYTES,
                      batch->total_bytes - WIRE_BATCH_HEAD_BYTES, NULL);
     const int32_t end = batch->last_offset_delta < batch->record_count
                             ? batch->last_offset_delta + 1
                             : batch->record_count;
-    for (int32_t i = skip(&cursor, 0, end, ids); i < batch->record_count;
-         i = skip(&cursor, i + 1, end, ids)) {
+    const int64_t base_ms = batch->base_timestamp;
+    for (int32_t i = wire_records_skip_valid(&cursor, 0, end, base_ms, summary);
+         i < batch->record_count;
+         i = wire_records_skip_valid(&cursor, i + 1, end, base_ms, summary)) {
         const int32_t record_bytes = wire_read_varint(&cursor);
         if (cursor.error != NULL || record_bytes < 0) {
             return "the batch ends before its last record";
@@ -111,9 +109,7 @@ const char *wire_batch_check_records(const struct wire_batch *batch, struct wire
         if (record.offset_delta != i) {
             return "the offsets of the records leave a gap";
         }
-        if (ids != NULL) {
-            wire_schema_ids_note(ids, &record);
-        }
+        wire_record_summary_add(summary, &record);
     }
     return wire_remaining(&cursor) == 0 ? NULL : "bytes after the last record";
 }
@@ -151,29 +147,30 @@ static enum wire_error check_frame(struct wire_batch *batch, const uint8_t *data
     return WIRE_ERROR_NONE;
 }
 
-static const char *check_produced(const struct wire_batch *batch, struct wire_schema_ids *ids)
+static const char *check_produced(const struct wire_batch *batch,
+                                  struct wire_record_summary *summary)
 {
     const char *reason = check_head(batch);
     return reason == NULL && wire_batch_compression(batch) == WIRE_COMPRESSION_NONE
-               ? wire_batch_check_records(batch, ids)
+               ? wire_batch_check_records(batch, summary)
                : reason;
 }
 
 enum wire_error wire_batch_validate(struct wire_batch *batch, const uint8_t *data, size_t length,
                                     const char **reason)
 {
-    return wire_batch_validate_noting(batch, data, length, NULL, reason);
+    return wire_batch_validate_with_summary(batch, data, length, NULL, reason);
 }
 
-enum wire_error wire_batch_validate_noting(struct wire_batch *batch, const uint8_t *data,
-                                           size_t length, struct wire_schema_ids *ids,
-                                           const char **reason)
+enum wire_error wire_batch_validate_with_summary(struct wire_batch *batch, const uint8_t *data,
+                                                 size_t length, struct wire_record_summary *summary,
+                                                 const char **reason)
 {
     enum wire_error error = check_frame(batch, data, length, reason);
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
-    *reason = check_produced(batch, ids);
+    *reason = check_produced(batch, summary);
     return *reason == NULL ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_RECORD;
 }
 

@@ -221,6 +221,7 @@ wire_sources = files(
   'marker.c',
   'record.c',
   'record_reader.c',
+  'record_summary.c',
   'schema_id.c',
   'writer.c',
 )

@@ -140,11 +140,18 @@ static inline bool is_noted(struct wire_bytes place, const struct wire_schema_id
                      memcmp(place.data, first, WIRE_SCHEMA_GUID_BYTES) == 0;
 }
 
+/* The fields of a valid record that a summary needs. */
+struct skipped {
+    uint32_t timestamp_delta; /* encoded */
+    bool has_null_key;
+};
+
 /* at: behind the record's attributes.  Compiled twice, so that a walk without ids pays nothing for
  * them. */
 __attribute__((always_inline)) static inline bool is_valid(const uint8_t *at, const uint8_t *end,
                                                            int32_t offset_delta,
-                                                           const struct wire_schema_ids *ids)
+                                                           const struct wire_schema_ids *ids,
+                                                           struct skipped *skipped)
 {
     struct wire_bytes key;
     struct wire_bytes value;
@@ -155,6 +162,7 @@ __attribute__((always_inline)) static inline bool is_valid(const uint8_t *at, co
     if (!skip_part(&at, end, true, &key) || !skip_part(&at, end, true, &value)) {
         return false;
     }
+    *skipped = (struct skipped){timestamp_delta, key.length < 0};
     const uint32_t header_count = take_number(&at, end);
     if (header_count % 2 != 0) {
         return false;
@@ -176,32 +184,46 @@ __attribute__((always_inline)) static inline bool is_valid(const uint8_t *at, co
     return at == end;
 }
 
-__attribute__((always_inline)) static inline int32_t skip_records(struct wire_cursor *cursor,
-                                                                  int32_t first, int32_t end,
-                                                                  const struct wire_schema_ids *ids)
+static inline int64_t timestamp_of(int64_t base_timestamp_ms, uint32_t encoded_delta)
+{
+    return (int64_t)((uint64_t)base_timestamp_ms +
+                     ((encoded_delta >> 1) ^ -(uint64_t)(encoded_delta & 1)));
+}
+
+__attribute__((always_inline)) static inline int32_t
+skip_records(struct wire_cursor *cursor, int32_t first, int32_t end, int64_t base_timestamp_ms,
+             struct wire_record_summary *summary, const struct wire_schema_ids *ids)
 {
     int32_t offset_delta = first;
     const uint8_t *record = cursor->position;
+    struct wire_record_summary sum = *summary; /* a copy can stay in registers */
     for (; offset_delta < end; offset_delta++) {
         const uint8_t *at = record;
         const uint32_t length = take_number(&at, cursor->end);
+        struct skipped skipped;
         if (length == 0 || !length_fits(length, at, cursor->end) ||
-            !is_valid(at + 1, at + length / 2, offset_delta, ids)) {
+            !is_valid(at + 1, at + length / 2, offset_delta, ids, &skipped)) {
             break;
         }
+        const int64_t timestamp_ms = timestamp_of(base_timestamp_ms, skipped.timestamp_delta);
+        if (timestamp_ms < 0) {
+            break;
+        }
+        sum.earliest_ms = timestamp_ms < sum.earliest_ms ? timestamp_ms : sum.earliest_ms;
+        sum.latest_ms = timestamp_ms > sum.latest_ms ? timestamp_ms : sum.latest_ms;
+        sum.has_null_key |= skipped.has_null_key;
         record = at + length / 2;
     }
+    sum.record_count += offset_delta - first;
+    *summary = sum;
     cursor->position = record;
     return offset_delta;
 }
 
-int32_t wire_records_skip_valid(struct wire_cursor *cursor, int32_t first, int32_t end)
+int32_t wire_records_skip_valid(struct wire_cursor *cursor, int32_t first, int32_t end,
+                                int64_t base_timestamp_ms, struct wire_record_summary *summary)
 {
-    return skip_records(cursor, first, end, NULL);
-}
-
-int32_t wire_records_skip_noted(struct wire_cursor *cursor, int32_t first, int32_t end,
-                                const struct wire_schema_ids ids[WIRE_RECORD_PARTS])
-{
-    return skip_records(cursor, first, end, ids);
+    return summary->ids == NULL
+               ? skip_records(cursor, first, end, base_timestamp_ms, summary, NULL)
+               : skip_records(cursor, first, end, base_timestamp_ms, summary, summary->ids);
 }

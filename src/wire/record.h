@@ -10,7 +10,7 @@
 #ifndef WIRE_RECORD_H
 #define WIRE_RECORD_H
 
-#include "wire/schema_id.h"
+#include "wire/record_summary.h"
 
 /* Length, attributes, timestamp, offset, key, value and header count, of one byte each. */
 #define WIRE_RECORD_BYTES_MIN 7
@@ -26,15 +26,15 @@ bool wire_record_read(struct wire_record *record, const struct wire_batch *batch
                       struct wire_cursor *cursor);
 
 /* Steps over the records at the cursor as long as they are valid, have the offsets first, first + 1
- * and so on below end, and hold no number of more than four bytes.  Returns the offset of the next
- * record, which wire_record_read() has to judge. */
-int32_t wire_records_skip_valid(struct wire_cursor *cursor, int32_t first, int32_t end);
-/* Does the same, but stops also at a record that lacks the first of the noted schema ids. */
-int32_t wire_records_skip_noted(struct wire_cursor *cursor, int32_t first, int32_t end,
-                                const struct wire_schema_ids ids[WIRE_RECORD_PARTS]);
+ * and so on below end, and adds them to the summary.  Stops early at a record with a number of more
+ * than four bytes, a negative timestamp, or a schema id that is not the first of the summary.
+ * Returns the offset of the next record, which wire_record_read() has to judge. */
+int32_t wire_records_skip_valid(struct wire_cursor *cursor, int32_t first, int32_t end,
+                                int64_t base_timestamp_ms, struct wire_record_summary *summary);
 
-/* Walks the records of a whole uncompressed batch, and notes their schema ids unless ids is NULL.
- * Returns what is wrong with them, or NULL. */
-const char *wire_batch_check_records(const struct wire_batch *batch, struct wire_schema_ids *ids);
+/* Walks the records of a whole uncompressed batch, and adds them to the summary unless that is
+ * NULL.  Returns what is wrong with them, or NULL. */
+const char *wire_batch_check_records(const struct wire_batch *batch,
+                                     struct wire_record_summary *summary);
 
 #endif

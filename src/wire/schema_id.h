@@ -53,10 +53,4 @@ struct wire_schema_ids {
 void wire_schema_ids_note(struct wire_schema_ids ids[WIRE_RECORD_PARTS],
                           const struct wire_record *record);
 
-/* Does what wire_batch_validate() does, and notes the ids of an uncompressed batch in the same
- * walk.  ids may be NULL. */
-enum wire_error wire_batch_validate_noting(struct wire_batch *batch, const uint8_t *data,
-                                           size_t length, struct wire_schema_ids *ids,
-                                           const char **reason);
-
 #endif

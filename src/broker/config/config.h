@@ -205,7 +205,6 @@ struct broker_config {
     uint32_t request_partial_ms;         /* time from a request's first byte to its last */
     uint64_t requests_partial_bytes_max; /* memory for incomplete requests, of all connections */
     uint32_t requests_in_flight_max;     /* per connection */
-    bool check_compressed_batches;
     bool enable_follower_read;
     uint32_t fetch_sessions_max; /* of all shards; 0: no sessions */
     uint32_t retention_check_ms;

@@ -207,9 +207,6 @@ static const struct config_row rows[] = {
     LIST("topic_defaults", TEXT, topic_default_texts, topic_default_text_count, "", "",
          "Topic configs for topics that do not set them, as name=value: retention.ms=86400000, ... "
          "(docs/reference/KAFKA_CONFIGS.md)."),
-    BOOLEAN("check_compressed_batches", check_compressed_batches, "true", "",
-            "Makes the leader unpack compressed batches and refuse those that consumers could not "
-            "read. false saves this work."),
     BOOLEAN("enable_follower_read", enable_follower_read, "false", "",
             "Lets clients that name their rack read from a replica in that rack which has caught "
             "up. Set the same value on every broker."),

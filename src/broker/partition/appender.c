@@ -233,12 +233,13 @@ bool appender_serve(struct broker_shard *shard, uint32_t from_broker_id, struct 
     struct append_batch_request message;
     struct wire_cursor cursor;
     struct wire_batch batch;
+    struct wire_record_summary summary = wire_record_summary_new(NULL);
     const char *reason = NULL;
     wire_cursor_init(&cursor, body.data, body.length_bytes, NULL);
     if (!append_batch_request_decode(&message, VERSION, &cursor) || !wire_expect_end(&cursor) ||
         message.raft_group_id <= 0 ||
-        wire_batch_validate(&batch, message.batch.data, (size_t)message.batch.length, &reason) !=
-            WIRE_ERROR_NONE ||
+        wire_batch_validate_with_summary(&batch, message.batch.data, (size_t)message.batch.length,
+                                         &summary, &reason) != WIRE_ERROR_NONE ||
         wire_batch_is_transactional(&batch)) {
         return false;
     }
@@ -253,7 +254,8 @@ bool appender_serve(struct broker_shard *shard, uint32_t from_broker_id, struct 
                     .writer = message.is_admitted ? TOPIC_WRITER_DELAY : TOPIC_WRITER_DEAD_LETTERS},
         .item = {.head.raft_group_id = (uint64_t)message.raft_group_id,
                  .data = (uint8_t *)message.batch.data,
-                 .batch = batch},
+                 .batch = batch,
+                 .summary = summary},
         .from_broker_id = from_broker_id,
         .call_id = message.call_id,
     };

@@ -32,15 +32,13 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "broker/partition/attachment.h"
-#include "broker/partition/partition_compression.h"
+#include "broker/partition/partition_records.h"
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/produce_stages.h"
 #include "broker/partition/replica_error.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
 #include "log/compaction/compaction.h"
-
-#define NO_TIMESTAMP (-1)
 
 /* Time after an election or a start in which a gap is attributed to a refused batch that the client
  * will send again. */
@@ -149,28 +147,6 @@ static void complete_appended(const struct partition *partition, struct produce_
 
 /* ---- Checks before the append ---- */
 
-/* Returns true when the time is within the topic's bounds.  Times before 1970 are negative; -1 is
- * none. */
-static bool is_in_bounds(const struct topic_rules *rules, int64_t timestamp_ms, int64_t now_ms)
-{
-    if (timestamp_ms == NO_TIMESTAMP) {
-        return true;
-    }
-    /* Unsigned: the distance of two times can be larger than the largest time. */
-    uint64_t distance_ms = timestamp_ms > now_ms ? (uint64_t)timestamp_ms - (uint64_t)now_ms
-                                                 : (uint64_t)now_ms - (uint64_t)timestamp_ms;
-    return distance_ms <= (uint64_t)(timestamp_ms > now_ms ? rules->timestamp_after_max_ms
-                                                           : rules->timestamp_before_max_ms);
-}
-
-/* Checks the first and the largest timestamp of a batch, which are in the batch's header. */
-static bool timestamps_are_in_bounds(const struct topic_rules *rules,
-                                     const struct wire_batch *batch, int64_t now_ms)
-{
-    return is_in_bounds(rules, batch->base_timestamp, now_ms) &&
-           is_in_bounds(rules, batch->max_timestamp, now_ms);
-}
-
 /* The metadata gives the cap, because the group lacks a voter while a replica is being replaced. */
 static uint32_t in_sync_min(const struct partition *partition)
 {
@@ -231,7 +207,6 @@ static bool knows_rules(const struct partition *partition)
 static enum wire_error check(const struct partition *partition, struct produce_item *item,
                              const char **message)
 {
-    const struct topic_rules *rules = &partition->rules;
     enum wire_error error = partition_leads(partition, &item->head);
     if (error != WIRE_ERROR_NONE) {
         return error;
@@ -241,17 +216,9 @@ static enum wire_error check(const struct partition *partition, struct produce_i
         return WIRE_ERROR_LEADER_NOT_AVAILABLE;
     }
     enum topic_writer writer = request_of(item)->writer;
-    /* A delay topic may have enlarged a batch that has passed this check before. */
-    if (topic_check_binds(TOPIC_CHECK_SIZE, writer) && !item->has_valid_delays &&
-        item->batch.total_bytes > rules->message_bytes_max) {
-        *message = "The batch is larger than max.message.bytes of the topic.";
-        return WIRE_ERROR_MESSAGE_TOO_LARGE;
-    }
-    if (topic_check_binds(TOPIC_CHECK_TIMESTAMPS, writer) && !rules->log_append_time &&
-        !timestamps_are_in_bounds(rules, &item->batch, io_wall_ms(partition->shard->loop))) {
-        *message = "A timestamp is outside what message.timestamp.before.max.ms and "
-                   "message.timestamp.after.max.ms allow.";
-        return WIRE_ERROR_INVALID_TIMESTAMP;
+    error = partition_check_records(partition, item, message);
+    if (error != WIRE_ERROR_NONE) {
+        return error;
     }
     if (request_of(item)->scatter.request != NULL &&
         lacks_memory_for_producer(partition, &item->batch)) {
@@ -608,9 +575,12 @@ static void append(struct scatter_item *head)
         (void)partition_attach(partition, item->feature);
     }
     attachments_call(partition, arrived, item);
-    const char *problem = partition_judge_compressed(partition, item);
-    if (problem != NULL) {
-        complete(item, WIRE_ERROR_INVALID_RECORD, problem);
+    const char *message = NULL;
+    enum wire_error error = partition_read_records(partition, item, &message);
+    if (error == WIRE_ERROR_NOT_LEADER_OR_FOLLOWER) {
+        complete_not_leader(partition, item);
+    } else if (error != WIRE_ERROR_NONE) {
+        complete(item, error, message);
     } else if (wire_batch_is_transactional(&item->batch)) {
         enter_transaction(partition, item);
     } else {

@@ -129,8 +129,7 @@ static uint64_t visible_end(const struct partition *partition, const struct offs
                                    : replica_high_watermark(partition->group);
 }
 
-static void find_time(const struct partition *partition, struct offset_item *item,
-                      int64_t timestamp_ms)
+static void find_time(const struct partition *partition, struct offset_item *item)
 {
     struct offset_part *part = part_of(item);
     if (part->is_searching) {
@@ -138,7 +137,8 @@ static void find_time(const struct partition *partition, struct offset_item *ite
         return;
     }
     part->is_searching = true;
-    item->find.timestamp_ms = timestamp_ms;
+    item->find.timestamp_ms = item->timestamp_ms;
+    item->find.wants_largest = item->timestamp_ms == OFFSET_MAX_TIMESTAMP;
     item->find.limit_offset = visible_end(partition, item);
     item->find.budget_bytes = part->budget_bytes;
     item->find.done = searched;
@@ -154,39 +154,10 @@ static void find_exactly(const struct partition *partition, struct offset_item *
     item->found_epoch = epoch_of_offset(partition, offset);
 }
 
-/* Returns the largest timestamp of the objects that hold remote offsets; -1: none. */
-static int64_t remote_max_timestamp(const struct partition *partition)
-{
-    uint64_t local_start = log_start_offset(replica_group_log(partition->group));
-    int64_t max_ms = -1;
-    for (size_t i = 0; i < archive_list_count(partition->tier); i++) {
-        const struct archive_object *object = &partition->tier->entries[i].object;
-        if ((uint64_t)object->first_offset < local_start && object->max_timestamp_ms > max_ms) {
-            max_ms = object->max_timestamp_ms;
-        }
-    }
-    return max_ms;
-}
-
-/* Returns false when neither tier has a record. */
-static bool max_timestamp(const struct partition *partition, uint64_t end_offset,
-                          int64_t *timestamp_ms)
-{
-    uint64_t base_offset = 0;
-    int64_t remote_ms = remote_max_timestamp(partition);
-    bool is_local = log_max_timestamp(replica_group_log(partition->group), end_offset, timestamp_ms,
-                                      &base_offset);
-    if (remote_ms >= 0 && (!is_local || remote_ms > *timestamp_ms)) {
-        *timestamp_ms = remote_ms;
-    }
-    return is_local || remote_ms >= 0;
-}
-
 static void find(const struct partition *partition, struct offset_item *item)
 {
     uint64_t end_offset = visible_end(partition, item);
     uint64_t archived_end = (uint64_t)archive_list_end(partition->tier);
-    int64_t timestamp_ms = 0;
     uint64_t start_offset = partition_log_start(partition);
     switch (item->timestamp_ms) {
     case OFFSET_LATEST:
@@ -213,16 +184,13 @@ static void find(const struct partition *partition, struct offset_item *item)
         }
         break;
     case OFFSET_MAX_TIMESTAMP:
-        if (max_timestamp(partition, end_offset, &timestamp_ms)) {
-            find_time(partition, item, timestamp_ms);
-            return;
-        }
-        break;
+        find_time(partition, item);
+        return;
     default:
         if (item->timestamp_ms < 0) {
             complete(item, WIRE_ERROR_UNSUPPORTED_VERSION);
         } else {
-            find_time(partition, item, item->timestamp_ms);
+            find_time(partition, item);
         }
         return;
     }

@@ -20,7 +20,7 @@
 #include "cluster/topic_rules.h"
 #include "io/loop.h"
 #include "log/log.h"
-#include "wire/schema_id.h"
+#include "wire/record_summary.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -34,7 +34,7 @@ struct producer_description;
 /* The state of a batch's schema validation (partition_schemas.h); in the request's arena. */
 struct schema_check {
     const struct schema_demand *demands;           /* a list; NULL: no topic validates the batch */
-    struct wire_schema_ids ids[WIRE_RECORD_PARTS]; /* complete when the item is_read */
+    struct wire_schema_ids ids[WIRE_RECORD_PARTS]; /* filled with the item's summary */
     uint64_t arrival; /* subject_cache_now() when the batch came to its partition */
     bool is_waiting;  /* for the registry */
 };
@@ -44,7 +44,9 @@ struct produce_item {
     struct list_node node;    /* in the partition's list of items that wait */
     uint8_t *data;            /* one valid batch, whose header the log stamps */
     struct wire_batch batch;
-    bool is_read;        /* all records of the batch were read and are valid */
+    /* The handler sums up an uncompressed batch.  If it stays empty, the partition does so. */
+    struct wire_record_summary summary;
+    bool needs_keys;     /* by the handler's metadata, which may be newer than the partition's */
     const char *message; /* more about the error; static, may be NULL */
     /* The records at fault, when the error concerns single records.  In an arena of the request. */
     struct produce_response_batch_index_and_error_message *record_errors;
@@ -84,9 +86,10 @@ static inline enum topic_writer produce_item_writer(const struct produce_item *i
     return container_of(item->head.part->scatter, struct produce_scatter, scatter)->writer;
 }
 
-/* Bytes that the leader decompresses of one request to check it.  Later batches are appended
- * unchecked, so that other clients of the shard do not wait for one client's very compressible
- * data.  Schema validation refuses such batches for the moment. */
+/* Limit for the decompressed bytes of a batch, unless the batch is large by itself
+ * (partition_records.c).  When a request has taken as much on a shard, its further compressed
+ * batches get a retriable error.  So other clients do not wait for one client's very compressible
+ * data. */
 #define PRODUCE_CHECKED_BYTES_MAX (64u * 1024 * 1024)
 
 struct produce_part {

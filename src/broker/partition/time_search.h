@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * time_search.h -- finds the first record at or after a time, in either tier.
+ * time_search.h -- finds the first record at or after a time, or the first with the largest
+ * timestamp, in either tier.
  *
  * A compressed batch is searched on the worker thread.
  *
@@ -13,7 +14,8 @@
 
 /* Embedded in its owner, which sets the fields up to done and keeps the struct until then. */
 struct time_search {
-    int64_t timestamp_ms;
+    int64_t timestamp_ms; /* ignored with wants_largest */
+    bool wants_largest;
     uint64_t limit_offset;
     /* A batch may grow as ordinary data does when it is decompressed.  Further bytes are taken from
      * this budget; without them, the result is the batch's first offset. */
@@ -27,8 +29,12 @@ struct time_search {
         int32_t leader_epoch;
     } found;
 
-    uint64_t start_offset; /* of the log; private, like all fields below */
-    uint64_t from_offset;  /* no earlier record matches */
+    uint64_t from_offset;  /* no earlier record matches; private, like all fields below */
+    uint64_t range_offset; /* start of the next understated range that may hold a match */
+    int64_t low_ms; /* wants_largest: a better result than found lies in low_ms ... high_ms */
+    int64_t high_ms;
+    bool has_passed_batch;
+    struct found_record match; /* in the batch that was read last */
     struct remote_wait wait;
     struct log_find_time local;
     struct buf_slice batch; /* with a reference */

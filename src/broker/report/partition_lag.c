@@ -89,7 +89,9 @@ static void entries_read(struct log_read *read, int result, const struct log_ent
             wire_batch_read(&batch, payload->data, payload->length_bytes) &&
             is_for_consumers(part, &batch)) {
             response->was_read = true;
-            response->record_ms = batch.max_timestamp;
+            /* A header from before feature level 17 may lack the largest timestamp. */
+            response->record_ms =
+                batch.max_timestamp >= 0 ? batch.max_timestamp : batch.base_timestamp;
             response->record_offset = batch.base_offset;
         }
     }

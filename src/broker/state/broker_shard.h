@@ -87,10 +87,11 @@ struct broker_shard {
     struct peer_links *links;        /* connections to the other brokers */
     struct leader_feed *leader_feed; /* leader changes to announce */
     struct leader_calls *leader_calls;
-    struct appender *appender;       /* NULL until it has lent a producer */
-    struct subject_cache *subjects;  /* NULL until a topic has validated a schema id */
-    struct list due_fetches;         /* parts of fetches to read again at the end of this turn */
-    uint64_t fetch_pass;             /* numbers the readings of such parts */
+    struct appender *appender;      /* NULL until it has lent a producer */
+    struct subject_cache *subjects; /* NULL until a topic has validated a schema id */
+    struct list due_fetches;        /* parts of fetches to read again at the end of this turn */
+    uint64_t fetch_pass;            /* numbers the readings of such parts */
+    struct time_auditor *time_auditor;
     struct list record_reads;        /* reads that have exceeded the budget of a turn */
     size_t record_read_budget_bytes; /* left in this turn */
     struct share_shard *shares;      /* NULL until it has led a share-partition */

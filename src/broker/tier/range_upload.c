@@ -102,6 +102,8 @@ static void send_object(struct io_work *work)
     if (job->problem == NULL) {
         job->trailer = archive_writer_finish(&job->writer, job->next_offset, job->term, job->nonce,
                                              &job->upload->object);
+        job->upload->is_all_dated =
+            !job->writer.has_undated_batch && job->upload->object.max_timestamp_ms >= 0;
         job->problem = job->trailer == NULL ? "too many aborted transactions" : NULL;
     }
     if (job->problem == NULL && job->upload->original != NULL) {

@@ -34,14 +34,15 @@ struct range_upload {
      * Other bytes get a new key with may_differ, and else fail the upload. */
     const struct archive_object *original;
     bool may_differ;
-    /* Called when the fields object and leader_epoch are set.  The owner may now start the next
-     * upload, at object.end_offset.  May be NULL. */
+    /* Called when the fields object, leader_epoch and is_all_dated are set.  The owner may now
+     * start the next upload, at object.end_offset.  May be NULL. */
     void (*sending)(struct range_upload *upload);
     /* Called once, in a later turn.  error: the reason for UNREADABLE and FAILED; borrowed. */
     void (*done)(struct range_upload *upload, enum range_upload_result result, const char *error);
 
     struct archive_object object;
     int32_t leader_epoch;              /* of the last batch */
+    bool is_all_dated;                 /* the object has records, and a timestamp in each batch */
     enum io_store_result store_result; /* for FAILED */
     struct upload_job *job;            /* private */
 };

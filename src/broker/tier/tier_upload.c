@@ -159,7 +159,8 @@ static void propose_stored(struct tier_leader *leader)
         const struct archive_note note = {
             .kind = ARCHIVE_NOTE_OBJECT,
             .entry = {.object = upload->range.object,
-                      .uploaded_ms = upload_time_ms(leader->tiers->shard),
+                      .uploaded_ms =
+                          upload->range.is_all_dated ? 0 : upload_time_ms(leader->tiers->shard),
                       .leader_epoch = upload->range.leader_epoch},
         };
         if (upload->state == STORED && !tier_propose(leader, note)) {

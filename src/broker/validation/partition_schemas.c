@@ -88,8 +88,7 @@ static bool has_ids(const struct subject *subject, const struct produce_item *it
     }
     if (has_all && ids->is_partial) {
         struct wire_record record;
-        struct wire_record_reader *reader =
-            wire_record_reader_open(&item->batch, PRODUCE_CHECKED_BYTES_MAX);
+        struct wire_record_reader *reader = wire_record_reader_open(&item->batch, SIZE_MAX);
         while (has_all && wire_record_reader_next(reader, &record)) {
             has_all = fault_of(&record, demand, subject) == NULL;
         }
@@ -109,8 +108,7 @@ static const char *list_faults(struct broker_shard *shard, struct produce_item *
     const char *first = NULL;
     int32_t count = 0;
     struct wire_record record;
-    struct wire_record_reader *reader =
-        wire_record_reader_open(&item->batch, PRODUCE_CHECKED_BYTES_MAX);
+    struct wire_record_reader *reader = wire_record_reader_open(&item->batch, SIZE_MAX);
     for (int32_t i = 0; count < capacity && wire_record_reader_next(reader, &record); i++) {
         const char *fault = NULL;
         for (const struct schema_demand *demand = item->schema_check->demands;
@@ -150,10 +148,6 @@ static bool judge(struct partition *partition, struct produce_item *item, enum w
         return false;
     }
     *error = WIRE_ERROR_NOT_ENOUGH_REPLICAS; /* every client retries this one */
-    if (!item->is_read) {
-        *message = "The request has too much compressed data for schema validation.";
-        return true;
-    }
     bool is_valid = true;
     check->is_waiting = false;
     for (const struct schema_demand *demand = check->demands; demand != NULL;

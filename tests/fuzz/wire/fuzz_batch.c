@@ -7,7 +7,7 @@
 #include "base/buf.h"
 #include "fuzz/fuzz.h"
 #include "unit/wire/batches.h"
-#include "wire/schema_id.h"
+#include "wire/record_summary.h"
 
 #include <string.h>
 
@@ -49,22 +49,23 @@ static void recompress(const struct wire_batch *batch, enum wire_compression com
     }
 }
 
-/* The quick walk over a valid, uncompressed batch notes the same schema ids as the reader. */
-static void compare_schema_ids(const struct wire_batch *batch)
+/* The quick walk over a valid, uncompressed batch gives the same summary as the reader. */
+static void compare_summaries(const struct wire_batch *batch)
 {
-    for (uint32_t wanted = 1; wanted <= 3; wanted++) {
+    for (uint32_t wanted = 0; wanted <= 3; wanted++) {
         struct wire_schema_ids quick[] = {{.is_wanted = wanted % 2}, {.is_wanted = wanted / 2}};
         struct wire_schema_ids slow[] = {quick[0], quick[1]};
         struct wire_batch again;
-        struct wire_record record;
+        struct wire_record_summary walked = wire_record_summary_new(wanted > 0 ? quick : NULL);
+        struct wire_record_summary read = wire_record_summary_new(slow);
         const char *reason = NULL;
-        ensure(wire_batch_validate_noting(&again, batch->data, batch->total_bytes, quick,
-                                          &reason) == WIRE_ERROR_NONE);
-        struct wire_record_reader *reader = wire_record_reader_open(batch, 0);
-        while (wire_record_reader_next(reader, &record)) {
-            wire_schema_ids_note(slow, &record);
-        }
-        wire_record_reader_close(reader);
+        ensure(wire_batch_validate_with_summary(&again, batch->data, batch->total_bytes, &walked,
+                                                &reason) == WIRE_ERROR_NONE);
+        ensure(wire_batch_summarize(batch, 0, &read, &reason) == WIRE_ERROR_NONE);
+        ensure(walked.record_count == read.record_count &&
+               walked.has_null_key == read.has_null_key);
+        ensure(wire_batch_is_log_append_time(batch) ||
+               (walked.earliest_ms == read.earliest_ms && walked.latest_ms == read.latest_ms));
         ensure(memcmp(quick, slow, sizeof quick) == 0);
     }
 }
@@ -92,7 +93,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
         const bool whole = read_records(&batch);
         ensure(whole || !plain);
         if (plain) {
-            compare_schema_ids(&batch);
+            compare_summaries(&batch);
         }
         recompress(&batch, WIRE_COMPRESSION_NONE);
         recompress(&batch, WIRE_COMPRESSION_LZ4);

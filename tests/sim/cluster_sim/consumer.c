@@ -11,6 +11,7 @@
  * - watermark-back: the high watermark that one broker reports for a partition never falls, because
  *   a broker serves only records that no later leader takes back.
  * - phantom: every batch has a correct checksum.
+ * - false-time: the header of every batch has the largest timestamp of its records.
  */
 #include "cluster_sim/consumer.h"
 
@@ -209,6 +210,18 @@ static void read_batch(struct sim_consumer *consumer, const struct target *targe
     wire_record_reader_close(reader);
 }
 
+static bool has_true_time(const struct wire_batch *batch)
+{
+    struct wire_record record;
+    struct wire_record_reader *reader = wire_record_reader_open(batch, SIZE_MAX);
+    int64_t latest_ms = INT64_MIN;
+    while (wire_record_reader_next(reader, &record)) {
+        latest_ms = record.timestamp_ms > latest_ms ? record.timestamp_ms : latest_ms;
+    }
+    wire_record_reader_close(reader);
+    return batch->record_count == 0 || batch->max_timestamp == latest_ms;
+}
+
 /* Returns the position behind all batches, or -1 after a damaged batch. */
 static int64_t read_batches(struct sim_consumer *consumer, const struct target *target,
                             const struct fetch_response_partition_data *data)
@@ -242,6 +255,13 @@ static int64_t read_batches(struct sim_consumer *consumer, const struct target *
             sim_world_fail(world, "poll-skip: %s-%u: asked for %ld, given a batch of [%ld, %ld)",
                            name, target->partition, (long)position, (long)batch.base_offset,
                            (long)end);
+            return -1;
+        }
+        if (!has_true_time(&batch)) {
+            sim_world_fail(
+                world,
+                "false-time: %s-%u: the header at %ld has not the largest timestamp of its records",
+                name, target->partition, (long)batch.base_offset);
             return -1;
         }
         if (end > data->high_watermark) {

@@ -23,6 +23,7 @@
 #include "cluster_sim/producer.h"
 
 #include "base/assert.h"
+#include "base/big_endian.h"
 #include "base/list.h"
 #include "base/memory.h"
 #include "io/loop.h"
@@ -36,8 +37,9 @@
 #define CALL_ITEMS_MAX 4
 #define BATCHES_AHEAD_MAX 5 /* brokers remember the last five batches of a producer (KIP-98) */
 #define RETRY_PAUSE_NS 100000000ull
-#define ANSWER_SLACK_MS 2000 /* time in which the broker answers a late request itself */
-#define BATCH_PRODUCER_ID 43 /* positions in a batch of format v2 */
+#define ANSWER_SLACK_MS 2000   /* time in which the broker answers a late request itself */
+#define BATCH_MAX_TIMESTAMP 35 /* positions in a batch of format v2 */
+#define BATCH_PRODUCER_ID 43
 #define BATCH_PRODUCER_EPOCH 51
 #define BATCH_BASE_SEQUENCE 53
 #define TOMBSTONE_ONE_IN 6
@@ -438,6 +440,16 @@ static void pump(struct sim_producer *producer)
 
 /* ---- New batches ---- */
 
+/* Three of four batches claim no largest timestamp, or one that is a year too low or too high. */
+static void falsify_header(struct buf *buf, uint32_t number)
+{
+    const uint64_t year_ms = 365ull * 24 * 3600 * 1000;
+    uint64_t true_ms = big_endian_get(buf->data + BATCH_MAX_TIMESTAMP, 8);
+    const uint64_t claims[] = {true_ms, (uint64_t)NO_TIMESTAMP, true_ms - year_ms,
+                               true_ms + year_ms};
+    big_endian_put(buf->data + BATCH_MAX_TIMESTAMP, claims[number % 4], 8);
+}
+
 static struct buf *build(struct lane *lane, const struct batch *batch)
 {
     struct sim_producer *producer = lane->producer;
@@ -459,8 +471,9 @@ static struct buf *build(struct lane *lane, const struct batch *batch)
         wire_write_int32(&head, lane->identity.next_sequence);
         memcpy(buf->data + BATCH_PRODUCER_ID, head.buf->data, wire_writer_length(&head));
         wire_writer_free(&head);
-        wire_batch_write_crc(buf->data, buf->length_bytes);
     }
+    falsify_header(buf, batch->first_value);
+    wire_batch_write_crc(buf->data, buf->length_bytes);
     return buf;
 }
 

@@ -23,7 +23,7 @@ static struct archive_note object_note(int64_t first, int64_t end, int32_t epoch
                                                       .nonce = (uint64_t)end,
                                                       .batch_bytes = OBJECT_BYTES - 100,
                                                       .trailer_bytes = 100},
-                                           .uploaded_ms = UPLOADED_MS,
+                                           .uploaded_ms = time_ms < 0 ? UPLOADED_MS : 0,
                                            .leader_epoch = epoch}};
 }
 
@@ -141,6 +141,8 @@ static void retention_stops_at_the_first_object_that_it_keeps(void **state)
     assert_int_equal(archive_list_expired_end(list, 50, -1, 0, UPLOADED_MS + 51), 50);
     assert_int_equal(archive_list_expired_end(list, -1, 2001, 0, 0), 20);
     assert_int_equal(archive_list_expired_end(list, -1, 2001, 1, 0), 30);
+    list->entries[0].uploaded_ms = UPLOADED_MS; /* it has an undated batch beside old records */
+    assert_int_equal(archive_list_expired_end(list, 50, -1, 0, UPLOADED_MS + 50), 0);
     archive_list_free(list);
 }
 

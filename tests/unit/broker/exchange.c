@@ -14,6 +14,7 @@
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/partition/record_read.h"
+#include "broker/partition/time_audit.h"
 #include "broker/route/delayed_operation.h"
 #include "broker/route/leader_call.h"
 #include "broker/share/share_fetch.h"
@@ -40,17 +41,10 @@ void shard_turn(struct broker_shard *shard)
 
 void shard_start_partition_services(struct broker_shard *shard)
 {
-    static const struct shard_service *const services[] = {&leader_call_service,
-                                                           &appender_service,
-                                                           &record_read_service,
-                                                           &share_service,
-                                                           &fetch_service,
-                                                           &delayed_operation_service,
-                                                           &producer_id_service,
-                                                           &retention_service,
-                                                           &compaction_service,
-                                                           &subject_cache_service,
-                                                           NULL};
+    static const struct shard_service *const services[] = {
+        &leader_call_service, &appender_service,   &record_read_service,       &time_audit_service,
+        &share_service,       &fetch_service,      &delayed_operation_service, &producer_id_service,
+        &retention_service,   &compaction_service, &subject_cache_service,     NULL};
     age_clock_begin(&shard->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop),
                     AGE_CLOCK_NOTHING_KNOWN);
     shard_services_make(shard, services);
@@ -64,6 +58,26 @@ void shard_turn_until_answered(struct broker_shard *shard, struct exchange *exch
         shard_turn(shard);
     }
     assert_true(exchange->is_answered);
+}
+
+static void do_nothing(struct io_work *work)
+{
+    (void)work;
+}
+
+static void mark_done(struct io_work *work)
+{
+    work->run = NULL;
+}
+
+void shard_finish_works(struct broker_shard *shard)
+{
+    struct io_work last = {.run = do_nothing, .done = mark_done};
+    list_node_init(&last.node);
+    io_work_submit(shard->loop, &last);
+    while (last.run != NULL) {
+        shard_turn(shard);
+    }
 }
 
 /* ---- Exchanges ---- */

@@ -21,6 +21,8 @@ void shard_start_partition_services(struct broker_shard *shard);
 void shard_turn(struct broker_shard *shard);
 /* Runs turns until the exchange is answered.  The test fails when that takes seconds. */
 void shard_turn_until_answered(struct broker_shard *shard, struct exchange *exchange);
+/* Turns until the worker thread has finished all that was submitted so far. */
+void shard_finish_works(struct broker_shard *shard);
 
 /* A request and its response. */
 struct exchange {

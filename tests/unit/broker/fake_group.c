@@ -638,6 +638,7 @@ void log_find_time(struct log *log, struct log_find_time *find)
     for (uint32_t i = 0; i < log->count && found.buf == NULL; i++) {
         const struct fake_batch *batch = &log->batches[i];
         if (batch->head.max_timestamp >= find->timestamp_ms &&
+            batch->last_offset >= find->from_offset &&
             (uint64_t)batch->head.base_offset < find->limit_offset) {
             found = (struct buf_slice){batch->buf, batch->head.data, batch->head.total_bytes};
         }

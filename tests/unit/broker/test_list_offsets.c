@@ -252,7 +252,7 @@ static void search_topics(struct exchange *exchange, struct fixture *fixture, co
 {
     struct list_offsets_request_list_offsets_partition partition = {.current_leader_epoch = -1,
                                                                     .timestamp = 1099};
-    struct list_offsets_request_list_offsets_topic topics[4];
+    struct list_offsets_request_list_offsets_topic topics[6];
     struct list_offsets_request body = {.replica_id = -1, .topics = topics};
     for (const char *name = names; *name != '\0'; name++) {
         topics[body.topics_count++] = (struct list_offsets_request_list_offsets_topic){
@@ -297,12 +297,13 @@ static void the_searches_of_a_request_share_a_budget(void **state)
     struct fixture fixture;
     struct exchange exchange;
     fixture_open(&fixture);
-    add_compressed_topic(&fixture, "a", 1400000); /* more than half of the budget */
-    add_compressed_topic(&fixture, "b", 1400000);
-    add_compressed_topic(&fixture, "c", 10); /* ordinary data needs no budget */
-    search_topics(&exchange, &fixture, "abc");
-    assert_offsets(&exchange, &fixture, (const int64_t[]){99, 0, 99}, 3);
-    search_topics(&exchange, &fixture, "b");
+    for (char name[] = "a"; name[0] <= 'e'; name[0]++) {
+        add_compressed_topic(&fixture, name, 560000); /* more than a fifth of the budget */
+    }
+    add_compressed_topic(&fixture, "f", 10); /* ordinary data needs no budget */
+    search_topics(&exchange, &fixture, "abcdef");
+    assert_offsets(&exchange, &fixture, (const int64_t[]){99, 99, 99, 99, 0, 99}, 6);
+    search_topics(&exchange, &fixture, "e");
     assert_offsets(&exchange, &fixture, (const int64_t[]){99}, 1);
     fixture_close(&fixture);
 }

@@ -93,6 +93,7 @@ static void copy(struct exchange *exchange, int64_t from_offset, int64_t offset,
     mirror_append_request_encode(&body, 0, &writer);
     buf_release(batch);
     exchange_run(exchange, &fixture.shard, MIRROR_APPEND_TYPE, 0, &writer);
+    shard_finish_works(&fixture.shard);
 }
 
 static void expect(struct exchange *exchange, enum wire_error error, int64_t end_offset)

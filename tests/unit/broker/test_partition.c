@@ -15,6 +15,7 @@
 #include "broker/shard_parts.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/shard_service.h"
+#include "cluster/feature.h"
 #include "exchange.h"
 #include "io/file.h"
 #include "loop_turn.h"
@@ -99,6 +100,10 @@ static void make_metadata(struct world *world)
     broker.incarnation.bytes[0] = 1;
     wire_writer_init(&record, 64);
     cluster_plan_register_broker(world->shard.metadata, &broker, NULL, &record, &problem);
+    apply(world, &record, &change);
+    wire_writer_init(&record, 64);
+    assert_true(cluster_features_write_raise(
+        world->shard.metadata, (int16_t[CLUSTER_FEATURES]){CLUSTER_LEVEL_NEWEST}, &record));
     apply(world, &record, &change);
 
     struct cluster_topic_request request = {.name = "t",

@@ -707,7 +707,6 @@ static void compressed_batches_that_nobody_can_read_are_refused(void **state)
     struct fixture fixture;
     struct exchange exchange;
     fixture_open(&fixture);
-    fixture.config.check_compressed_batches = true;
     fixture_add_topic(&fixture, "t", 1, NULL);
     struct sent sent = {"t", 0, unreadable_batch()};
     produce_with(&exchange, &fixture, VERSION, -1, 10000, &sent, 1);
@@ -716,13 +715,6 @@ static void compressed_batches_that_nobody_can_read_are_refused(void **state)
             &(struct batch_spec){.record_count = 5, .is_compressed = true});
     fake_group_commit_all(fixture_group(&fixture, "t", 0));
     expect(&exchange, WIRE_ERROR_NONE, 0);
-
-    /* An operator can switch the check off. */
-    fixture.config.check_compressed_batches = false;
-    sent.batch = unreadable_batch();
-    produce_with(&exchange, &fixture, VERSION, -1, 10000, &sent, 1);
-    fake_group_commit_all(fixture_group(&fixture, "t", 0));
-    expect(&exchange, WIRE_ERROR_NONE, 5);
     fixture_close(&fixture);
 }
 

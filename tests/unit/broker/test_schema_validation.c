@@ -432,11 +432,10 @@ static void no_batch_passes_unread(void **state)
     struct exchange exchange;
     fill_cache("1");
     send_batch(&exchange, "t", huge_batch(65));
-    expect(&exchange, INVALID, "");
-    struct buf *half = huge_batch(33);
-    send_all(&exchange, "t", (struct buf *[]){half, buf_reference(half)}, 2);
+    expect(&exchange, WIRE_ERROR_MESSAGE_TOO_LARGE, "");
+    send_all(&exchange, "t", (struct buf *[]){huge_batch(65), huge_batch(1)}, 2);
     const struct produce_response_partition_produce_response *both = results(&exchange, "t");
-    assert_int_equal(both[0].error_code, WIRE_ERROR_NONE);
+    assert_int_equal(both[0].error_code, WIRE_ERROR_MESSAGE_TOO_LARGE);
     assert_int_equal(both[1].error_code, RETRY);
     exchange_free(&exchange);
 }

@@ -109,8 +109,8 @@ static void test_without_timestamp_over_restarts(void **state)
     }
 }
 
-/* One record with a timestamp decides for its segment, as in Kafka; times before 1970 do not count.
- */
+/* A batch without a timestamp, or from before 1970, is as old as its append, also beside an old
+ * record. */
 static void test_timestamps(void **state)
 {
     (void)state;
@@ -118,6 +118,12 @@ static void test_timestamps(void **state)
     begin();
     now_ms = io_wall_ms(fake_loop());
     append(NO_TIMESTAMP);
+    append(now_ms - KEPT_MS);
+    fake_advance_ms(KEPT_MS);
+    assert_false(deletes());
+    fake_advance_ms(1);
+    assert_true(deletes());
+    now_ms = io_wall_ms(fake_loop());
     append(now_ms - KEPT_MS);
     assert_false(deletes());
     fake_advance_ms(1);

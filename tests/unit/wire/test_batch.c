@@ -558,7 +558,8 @@ static void ordinary_records_need_no_plain_reader(void **state)
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, buf->data + WIRE_BATCH_HEAD_BYTES,
                      buf->length_bytes - WIRE_BATCH_HEAD_BYTES, NULL);
-    assert_int_equal(wire_records_skip_valid(&cursor, 0, 10000), 10000);
+    struct wire_record_summary summary = wire_record_summary_new(NULL);
+    assert_int_equal(wire_records_skip_valid(&cursor, 0, 10000, 0, &summary), 10000);
     assert_int_equal(wire_remaining(&cursor), 0);
     buf_release(buf);
 }

@@ -5,7 +5,8 @@
  *
  * The shard of the connection checks the batches, and the partitions append them
  * (mirror/partition_mirror.h).  The topic's rules for producers do not apply, because the source
- * has accepted the batches already.
+ * has accepted the batches already.  But the source may be a back-up or a broker that has believed
+ * the timestamp in a batch's header, so every header is corrected by its records.
  *
  * Locality: the shard of the request.
  */
@@ -14,8 +15,9 @@
 #include "broker/mirror/partition_mirror.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
-#include "wire/batch.h"
+#include "io/file.h"
 #include "wire/mirror_append.h"
+#include "wire/record_summary.h"
 
 #define WAIT_MS_MAX (5 * 60 * 1000)
 #define OFFSET_MAX (INT64_MAX / 2) /* so that no sum of offsets overflows */
@@ -106,6 +108,42 @@ static const struct cluster_topic *find_mirror(const struct request *request,
     return NULL;
 }
 
+/* ---- Timestamps ---- */
+
+/* A copy cannot refuse a batch that decompresses to gigabytes.  So the worker thread reads
+ * the records, without a limit.  An unreadable batch keeps its header, as it does in the source. */
+struct time_correction {
+    struct io_work work;
+    struct scatter *scatter;
+};
+
+static void correct_times(struct io_work *work)
+{
+    const struct scatter *scatter = container_of(work, struct time_correction, work)->scatter;
+    struct mirror_item *items = scatter->items;
+    for (uint32_t i = 0; i < scatter->count; i++) {
+        struct mirror_item *item = &items[i];
+        struct wire_batch batch;
+        for (size_t at = 0; item->head.error == WIRE_ERROR_NONE && at < item->length_bytes &&
+                            wire_batch_read(&batch, item->batches + at, item->length_bytes - at);
+             at += batch.total_bytes) {
+            const char *reason = NULL;
+            struct wire_record_summary summary = wire_record_summary_new(NULL);
+            if (wire_batch_summarize(&batch, SIZE_MAX, &summary, &reason) == WIRE_ERROR_NONE) {
+                wire_batch_correct_time(&batch, item->batches + at, &summary);
+            }
+        }
+    }
+}
+
+static void send_corrected(struct io_work *work)
+{
+    scatter_send(container_of(work, struct time_correction, work)->scatter, &mirror_scatter_type,
+                 gathered);
+}
+
+/* ---- The request ---- */
+
 void api_mirror_append(struct request *request, struct mirror_append_request *body)
 {
     struct scatter *scatter = scatter_new(request, body, mirror_append_request_partitions(body),
@@ -128,5 +166,11 @@ void api_mirror_append(struct request *request, struct mirror_append_request *bo
     }
     int32_t wait_ms = body->timeout_ms < WAIT_MS_MAX ? body->timeout_ms : WAIT_MS_MAX;
     scatter->deadline_ns = request->received_ns + (wait_ms > 0 ? (uint64_t)wait_ms * NS_PER_MS : 0);
-    scatter_send(scatter, &mirror_scatter_type, gathered);
+    struct time_correction *correction = request_allocate(request, 1, sizeof *correction);
+    if (correction != NULL) {
+        *correction =
+            (struct time_correction){{.run = correct_times, .done = send_corrected}, scatter};
+        list_node_init(&correction->work.node);
+        io_work_submit(request->shard->loop, &correction->work);
+    }
 }

@@ -8,7 +8,6 @@
  *
  * Locality: the shard of the request.
  */
-#include "base/assert.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/leader_endpoints.h"
@@ -27,17 +26,13 @@
 #define TOPIC_ID_MIN_VERSION 13
 /* Limit for the time that a client may ask the broker to wait. */
 #define WAIT_MS_MAX (5 * 60 * 1000)
-/* Limit for decompressing a batch on the event loop.  Records beyond it are not checked. */
+/* Limit for the decompressed records that a request writes to internal topics. */
 #define DECOMPRESSED_BYTES_MAX (16u * 1024 * 1024)
-/* After this many decompressed bytes of a request, its later compressed batches are not searched
- * for records without a key. */
-#define REQUEST_DECOMPRESSED_BYTES_MAX (64u * 1024 * 1024)
 
 struct produce_work {
     struct produce_scatter produce; /* of struct produce_item, in the order of the request */
     struct request *request;
     const struct produce_request *body;
-    size_t unpacked_bytes; /* decompressed in the search for records without a key */
     size_t internal_bytes; /* decompressed from batches for internal topics */
 };
 
@@ -135,73 +130,18 @@ static void gathered(struct scatter *scatter)
 
 /* ---- Checks ---- */
 
-/* Counts the records without a key: a compacted topic keeps the newest record of each key, so every
- * record needs one.  Writes the positions of the first ones, as many as capacity allows. */
-static int32_t find_null_keys(struct produce_work *work, struct produce_item *item,
-                              struct produce_response_batch_index_and_error_message *found,
-                              int32_t capacity)
-{
-    struct wire_record record;
-    int32_t count = 0;
-    struct wire_record_reader *reader =
-        wire_record_reader_open(&item->batch, DECOMPRESSED_BYTES_MAX);
-    for (int32_t i = 0; wire_record_reader_next(reader, &record); i++) {
-        if (item->schema_check != NULL) {
-            wire_schema_ids_note(item->schema_check->ids, &record);
-        }
-        if (record.key.length >= 0) {
-            continue;
-        }
-        if (count < capacity) {
-            produce_response_batch_index_and_error_message_init(&found[count]);
-            found[count].batch_index = i;
-        }
-        count++;
-    }
-    item->is_read = wire_record_reader_error(reader) == NULL;
-    work->unpacked_bytes += wire_record_reader_bytes(reader);
-    wire_record_reader_close(reader);
-    return count;
-}
-
-/* Lists the records without a key in the item, so that the producer knows which records of the
- * batch were at fault.  Without memory for the list, the response has only the error of the
- * batch. */
-static bool has_null_keys(struct produce_work *work, struct produce_item *item)
-{
-    if (work->unpacked_bytes >= REQUEST_DECOMPRESSED_BYTES_MAX &&
-        wire_batch_compression(&item->batch) != WIRE_COMPRESSION_NONE) {
-        return false;
-    }
-    int32_t count = find_null_keys(work, item, NULL, 0);
-    if (count == 0) {
-        return false;
-    }
-    item->record_errors =
-        arena_allocate_array(&work->request->arena, (size_t)count, sizeof(*item->record_errors));
-    if (item->record_errors != NULL) {
-        item->record_error_count = count;
-        int32_t again = find_null_keys(work, item, item->record_errors, count);
-        ensure(again == count);
-    }
-    return true;
-}
-
 /* Every replica of an internal topic decompresses a whole batch in one turn to apply it. */
 static bool is_too_large_to_apply(struct produce_work *work, const struct wire_batch *batch)
 {
     if (wire_batch_compression(batch) == WIRE_COMPRESSION_NONE) {
         return false;
     }
-    struct wire_record record;
-    struct wire_record_reader *reader =
-        wire_record_reader_open(batch, DECOMPRESSED_BYTES_MAX - work->internal_bytes);
-    while (wire_record_reader_next(reader, &record)) {
-    }
-    bool is_too_large = wire_record_reader_at_limit(reader);
-    work->internal_bytes += wire_record_reader_bytes(reader);
-    wire_record_reader_close(reader);
-    return is_too_large;
+    const char *reason = NULL;
+    struct wire_record_summary summary = wire_record_summary_new(NULL);
+    enum wire_error error = wire_batch_summarize(
+        batch, DECOMPRESSED_BYTES_MAX - work->internal_bytes, &summary, &reason);
+    work->internal_bytes += summary.unpacked_bytes;
+    return error == WIRE_ERROR_MESSAGE_TOO_LARGE;
 }
 
 static enum wire_error check_batch(struct produce_work *work, const struct cluster_topic *topic,
@@ -213,14 +153,14 @@ static enum wire_error check_batch(struct produce_work *work, const struct clust
     }
     /* The frame belongs to this broker, which will stamp the header of the batch in it. */
     item->data = work->request->body + (records->data - work->request->body);
-    enum wire_error error = wire_batch_validate_noting(
-        &item->batch, item->data, (size_t)records->length,
-        item->schema_check != NULL ? item->schema_check->ids : NULL, &item->message);
+    item->summary =
+        wire_record_summary_new(item->schema_check != NULL ? item->schema_check->ids : NULL);
+    enum wire_error error = wire_batch_validate_with_summary(
+        &item->batch, item->data, (size_t)records->length, &item->summary, &item->message);
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
     item->message = NULL;
-    item->is_read = wire_batch_compression(&item->batch) == WIRE_COMPRESSION_NONE;
     if (wire_batch_compression(&item->batch) == WIRE_COMPRESSION_ZSTD &&
         work->request->version < ZSTD_MIN_VERSION) {
         item->message = "Zstandard needs Produce version 7 or later.";
@@ -233,20 +173,19 @@ static enum wire_error check_batch(struct produce_work *work, const struct clust
         item->message = "Transactions need flotilla.version 2: run `flotilla cluster upgrade`.";
         return WIRE_ERROR_NOT_ENOUGH_REPLICAS;
     }
-    if (wire_batch_is_log_append_time(&item->batch)) { /* the client copies batches of another
-                                                        * broker */
+    if (wire_batch_is_log_append_time(&item->batch)) {
+        /* The client copies batches of another broker.  The records get their own times back, so
+         * the partition sums them up again. */
         wire_batch_set_create_time(item->data, item->batch.total_bytes);
         (void)wire_batch_read(&item->batch, item->data, item->batch.total_bytes);
+        item->summary = wire_record_summary_new(item->summary.ids);
     }
     if (topic->is_internal && is_too_large_to_apply(work, &item->batch)) {
         item->message = "Internal topics take at most 16 MiB of decompressed records in a request.";
         return WIRE_ERROR_MESSAGE_TOO_LARGE;
     }
-    if (topic->rules.needs_keys && topic_check_binds(TOPIC_CHECK_KEYS, TOPIC_WRITER_PRODUCER) &&
-        has_null_keys(work, item)) {
-        item->message = "The topic is compacted, so every record needs a key.";
-        return WIRE_ERROR_INVALID_RECORD;
-    }
+    item->needs_keys =
+        topic->rules.needs_keys && topic_check_binds(TOPIC_CHECK_KEYS, TOPIC_WRITER_PRODUCER);
     return WIRE_ERROR_NONE;
 }
 
