@@ -24,7 +24,8 @@ static const char *const checks[] = {
     [TOPIC_CHECK_TIMESTAMPS] = "`message.timestamp.before.max.ms` and `after.max.ms`",
     [TOPIC_CHECK_KEYS] = "keys, in a compacted topic",
     [TOPIC_CHECK_SCHEMAS] = "[schema ids](../guides/SCHEMAS.md#validate-records)",
-    [TOPIC_CHECK_DELAY] = "in a delay topic: due times, and sizes and keys for all its targets",
+    [TOPIC_CHECK_DELAY] = "in a delay topic: due times, and sizes, keys, schema ids and the right "
+                          "Write for all its targets",
     [TOPIC_CHECK_REPLICAS] = "`min.insync.replicas`, with acks=all",
 };
 

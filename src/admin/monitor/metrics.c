@@ -407,9 +407,6 @@ static const struct metric_row rows[] = {
            "Delayed records that this broker has brought to their target."),
     BROKER("flotilla_delayed_partitions_stalled", "", "gauge", delay.stalled,
            "Partitions led here whose target has taken none of their due records for 30 seconds."),
-    BROKER("flotilla_delayed_near_misses_total", "", "counter", delay.near_misses,
-           "Records that a delay topic has accepted with a misspelled time header, or with a "
-           "deliver-at that is too small."),
     BROKER("flotilla_delayed_limit_refusals_total", "", "counter", delay.refused,
            "Batches that this broker refused at delayed_records_max."),
     BROKER("flotilla_tier_uploaded_bytes_total", "", "counter", tier.uploaded_bytes,

@@ -27,7 +27,6 @@ struct delay_stats {
     struct counter waiting; /* records now; every shard reads this gauge */
     struct counter stalled; /* partitions now */
     struct counter forwarded;
-    struct counter near_misses; /* records */
     struct counter refused;
 };
 
