@@ -107,6 +107,7 @@ struct group_config_request {
     size_t alteration_count;
     bool replaces; /* configs that no alteration names are removed */
     struct group_config_bounds bounds;
+    int64_t wall_ms; /* at which a share group begins that this request configures first */
 };
 
 void cluster_plan_alter_group_config(const struct cluster_metadata *metadata,

@@ -51,8 +51,8 @@ static enum wire_error plan(const char *group, const char *name, const char *val
     const struct cluster_config_alteration alteration = {
         {name, (int32_t)strlen(name), value, value != NULL ? (int32_t)strlen(value) : -1},
         value != NULL ? CLUSTER_CONFIG_SET : CLUSTER_CONFIG_DELETE};
-    const struct group_config_request request = {wire_string_from(group), &alteration, 1, false,
-                                                 bounds};
+    const struct group_config_request request = {
+        wire_string_from(group), &alteration, 1, false, bounds, 0};
     struct cluster_problem problem;
     wire_writer_init(record, 64);
     cluster_plan_alter_group_config(metadata, &request, record, &problem);
@@ -133,7 +133,8 @@ static void test_older_levels_store_no_name_of_share_groups(void **state)
     assert_int_equal(set("a", RESET, "earliest"), WIRE_ERROR_INVALID_CONFIG);
     const struct cluster_config_alteration deletion = {{RESET, sizeof RESET - 1, NULL, -1},
                                                        CLUSTER_CONFIG_DELETE};
-    const struct group_config_request request = {wire_string_from("a"), &deletion, 1, true, bounds};
+    const struct group_config_request request = {
+        wire_string_from("a"), &deletion, 1, true, bounds, 0};
     struct cluster_problem problem;
     struct wire_writer record;
     wire_writer_init(&record, 64);
