@@ -62,7 +62,7 @@ CODECS = (
           "snapshot_write", rows=r"\.snapshot_mark = .*"),
     Codec("producer-snapshot", "SNAPSHOT_VERSION", "producer/snapshot.c"),
     Codec("mirror-note", "NOTE_KIND", "broker/mirror/partition_mirror.c", enums="mirror_phase"),
-    Codec("delay-progress", "PROGRESS_VERSION|SPREADING_VERSION", "delay/progress.c broker/delay/delay_round.c",
+    Codec("delay-progress", "(PROGRESS|STRAGGLERS|SPREADING)_VERSION", "delay/progress.c broker/delay/delay_round.c",
           rows=r"control_key\[\] = .*"),
     Codec("consumer-snapshot", "FORMAT", "consumer/snapshot.c"),
     Codec("consumer-records", r"\w+_(KEY|VALUE)_VERSION", "consumer/records.c", "version_of"),

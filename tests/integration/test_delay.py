@@ -15,10 +15,11 @@ from operating import create_on, fitness
 from release_build import RELEASED
 from share_consumer import REJECT, Queue
 from test_released import unpack
-from transactional import Brokers, Producer
+from transactional import Brokers, Producer, first_error, succeed
 
 MESSAGE_TOO_LARGE, POLICY_VIOLATION, INVALID_RECORD = 10, 44, 87
 WAITING_MAX = 3000
+KEYS_OF_TWO_PARTITIONS = ("a", "d")
 SPENT = {"deliver-at": "delayed-until", "deliver-after": "delayed-for"}
 
 
@@ -309,6 +310,39 @@ def test_a_round_follows_a_corrected_target(make_cluster):
         wait_for(lambda later=later: brokers.end_offset(later) == 2, "the announcement")
         cluster.tool("topic", "configure", later, "delay.target=right")
         read(cluster, "right", count)
+
+
+def test_the_other_partitions_go_on_while_one_of_the_target_is_down(make_cluster):
+    cluster = make_cluster(tls=False, retention_check_ms=100).start()
+    brokers = Brokers.of(cluster)
+    succeed(first_error(brokers.ask_port(cluster.controller().kafka_port, "create_topics", 4, timeout_ms=30000, topics=[
+        {"name": "split", "num_partitions": -1, "replication_factor": -1,
+         "assignments": [{"partition_index": 0, "broker_ids": [1]}, {"partition_index": 1, "broker_ids": [3]}]}])))
+    create_on(cluster, "split.later", [1])
+    cluster.tool("topic", "configure", "split.later", "delay.target=split", "retention.ms=1", "segment.bytes=200")
+    turns = 0
+
+    def send_to_both():
+        """Sends the next number to each partition, and waits until the first has all."""
+        nonlocal turns
+        assert not any(send(cluster, "split.later", [{"key": key, "value": str(turns)} for key in KEYS_OF_TWO_PARTITIONS]))
+        turns += 1
+        wait_for(lambda: brokers.read("split") == [str(turn) for turn in range(turns)], f"record {turns} in the healthy partition")
+
+    send_to_both()
+    wait_for(lambda: waiting(cluster) == 0, "no record waits")
+    cluster.brokers[3].kill()
+    send_to_both()
+    send_to_both()
+    cluster.brokers[1].stop()  # the next leader knows of the partition from the snapshot
+    cluster.brokers[1].start()
+    send_to_both()
+    wait_for(lambda: waiting(cluster) == 3, "three records wait")
+    cluster.brokers[3].start()
+    send_to_both()
+    wait_for(lambda: waiting(cluster) == 0, "no record waits")
+    wait_for(lambda: brokers.end_offset("split", 1) >= turns, "the records in the other partition")
+    assert [record.value for record in brokers.records("split", 1)] == [b"%d" % turn for turn in range(turns)]
 
 
 def test_a_full_broker_drains_a_chain_and_stays_bounded(make_cluster):

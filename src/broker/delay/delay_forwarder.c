@@ -8,12 +8,18 @@
  * announcement names the records, the producer id and the epoch.  So a later leader sends the same
  * batches, and the target appends them once.  The next announcement says that the round is over.
  *
+ * A partition of the target that does not confirm its batch is left behind as a straggler, and its
+ * append goes on beside the later rounds.  A new leader builds that batch again between two rounds:
+ *
+ *     IDLE -> REPEATING -> IDLE
+ *
  * Every event only sets the timer, and all work begins in take_turn().  Nothing changes while a
  * read is under way.
  */
 #include "base/task.h"
 #include "broker/delay/partition_delay.h"
 
+#include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/delay/delay_round.h"
@@ -30,20 +36,26 @@
 #define NEVER UINT64_MAX
 #define ROUND_PAUSE_NS (5 * MS) /* between two announcements, so that a round has many records */
 #define RETRY_NS (20 * MS)
-#define LOOK_NS (1000 * MS)     /* at the clock and the target; also the pause after a failure */
-#define CLOSE_NS (1000 * MS)    /* without a further round, until the end of one is stored */
-#define OBSTACLE_NS (5000 * MS) /* longer than an election */
+#define LOOK_NS (1000 * MS)      /* at the clock and the target; also the pause after a failure */
+#define CLOSE_NS (1000 * MS)     /* without a further round, until the end of one is stored */
+#define STRAGGLER_NS (1000 * MS) /* for which a round waits for a partition of the target */
+#define OBSTACLE_NS (5000 * MS)  /* longer than an election */
 #define STALL_NS (30000 * MS)
+#define STRAGGLERS_PER_PAUSE 16 /* so many enlarge each announcement enough for another pause */
 #define READ_BYTES (512u * 1024)
 #define ROUND_BYTES_MAX (1024 * 1024)
 #define ORIGIN_BYTES 48 /* growth of the headers, without the topic's name */
 
-enum phase { PHASE_NEW, PHASE_IDLE, PHASE_PLANNED, PHASE_ANNOUNCED, PHASE_SENT };
+enum phase { PHASE_NEW, PHASE_IDLE, PHASE_PLANNED, PHASE_ANNOUNCED, PHASE_SENT, PHASE_REPEATING };
 
 struct delay_append {
     struct append append;
     struct list_node node;
     struct delay_forwarder *forwarder;
+    /* For a stuck straggler: */
+    uint64_t stuck_ns; /* 0: the append belongs to the open round */
+    enum { APPEND_RUNS, APPEND_NEEDS_BATCH, APPEND_ARRIVED, APPEND_VOID } state;
+    uint64_t repeat_ns; /* with APPEND_NEEDS_BATCH */
 };
 
 struct delay_forwarder {
@@ -56,11 +68,13 @@ struct delay_forwarder {
     struct delay_round round;
     struct record_read scan;
     bool is_scanning;
-    bool has_caught_up;     /* the scan has reached the end of the log once */
-    bool is_unreadable;     /* the last read has failed */
-    uint64_t batch_offsets; /* records in the batch that was scanned last */
-    struct list appends;
-    enum wire_error refusal; /* of an append of this round */
+    bool has_caught_up;            /* the scan has reached the end of the log once */
+    bool is_unreadable;            /* the last read has failed */
+    uint64_t batch_offsets;        /* records in the batch that was scanned last */
+    struct list appends;           /* of the open round */
+    struct list stragglers;        /* the append of each stuck one, the oldest first */
+    struct delay_append *repeated; /* in PHASE_REPEATING */
+    enum wire_error refusal;       /* of an append of this round */
     struct producer_id_wait producer_wait;
     uint64_t awaited_offset; /* behind the newest progress in the log; 0: unknown */
     uint64_t announced_ns;
@@ -97,6 +111,20 @@ static const struct cluster_topic *target_of(const struct delay_forwarder *forwa
 static bool is_committed(const struct delay_forwarder *forwarder)
 {
     return replica_high_watermark(forwarder->partition->group) >= forwarder->awaited_offset;
+}
+
+/* Returns false while this broker's metadata is older than that of the announcing leader. */
+static bool knows_route(const struct delay_forwarder *forwarder)
+{
+    return cluster_next_group_id(forwarder->shard->metadata) >
+           (uint64_t)forwarder->schedule.progress.route.newest_group_id;
+}
+
+static bool has_other_target(const struct delay_forwarder *forwarder)
+{
+    const struct cluster_topic *target = target_of(forwarder);
+    return target != NULL &&
+           !uuid_equal(&target->id, &forwarder->schedule.progress.route.target_id);
 }
 
 static void forwarder_free(struct delay_forwarder *forwarder)
@@ -140,9 +168,16 @@ static void visit(struct record_read *read, const struct wire_batch *batch,
     struct delay_forwarder *forwarder = container_of(read, struct delay_forwarder, scan);
     int64_t due_ms;
     (void)delay_record_due(batch, record, &due_ms);
-    delay_schedule_add(&forwarder->schedule, batch->base_offset + record->offset_delta, due_ms,
-                       (size_t)record->encoded.length + ORIGIN_BYTES +
-                           strlen(read->partition->spec.topic));
+    const struct partition_spec *source = &read->partition->spec;
+    const struct delay_progress *progress = &forwarder->schedule.progress;
+    const struct delay_route route = {.partition_count = progress->straggler_partition_count,
+                                      .spreads = true};
+    int64_t offset = batch->base_offset + record->offset_delta;
+    delay_schedule_add(&forwarder->schedule, offset, due_ms,
+                       (size_t)record->encoded.length + ORIGIN_BYTES + strlen(source->topic),
+                       progress->straggler_count > 0
+                           ? delay_partition_of(source, &route, record->key, offset)
+                           : 0);
     forwarder->batch_offsets = (uint64_t)batch->record_count;
 }
 
@@ -181,39 +216,73 @@ static void scan(struct delay_forwarder *forwarder)
 
 /* ---- Appends ---- */
 
-static void appended(struct append *append, enum wire_error error)
+static struct delay_append *append_at(struct list_node *node)
 {
-    struct delay_append *own = container_of(append, struct delay_append, append);
-    if (error != WIRE_ERROR_NONE) {
-        own->forwarder->refusal = error;
-    }
-    delay_forwarder_wake(own->forwarder);
+    return node != NULL ? container_of(node, struct delay_append, node) : NULL;
+}
+
+static struct delay_append *add_append(struct delay_forwarder *forwarder, struct list *list)
+{
+    struct delay_append *own = memory_allocate_zeroed(sizeof *own);
+    own->forwarder = forwarder;
+    list_node_init(&own->node);
+    list_append(list, &own->node);
+    return own;
+}
+
+static void drop_append(struct delay_append *own)
+{
+    append_cancel(&own->append);
     list_remove(&own->node);
     memory_free(own);
 }
 
-static void cancel_appends(struct delay_forwarder *forwarder)
+static void cancel_appends(struct list *appends)
 {
-    struct list_node *node;
-    while ((node = list_take_first(&forwarder->appends)) != NULL) {
-        struct delay_append *own = container_of(node, struct delay_append, node);
-        append_cancel(&own->append);
-        memory_free(own);
+    while (!list_is_empty(appends)) {
+        drop_append(append_at(list_first(appends)));
     }
 }
 
-static void send_batches(struct delay_forwarder *forwarder, int64_t time_ms)
+static bool rejects_producer(enum wire_error error)
 {
-    const struct delay_route *route = &forwarder->schedule.progress.route;
+    return error == WIRE_ERROR_INVALID_PRODUCER_EPOCH ||
+           error == WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER ||
+           error == WIRE_ERROR_INVALID_TXN_STATE;
+}
+
+static void appended(struct append *append, enum wire_error error)
+{
+    struct delay_append *own = container_of(append, struct delay_append, append);
+    struct delay_forwarder *forwarder = own->forwarder;
+    delay_forwarder_wake(forwarder);
+    if (own->stuck_ns == 0) {
+        forwarder->refusal = error != WIRE_ERROR_NONE ? error : forwarder->refusal;
+        drop_append(own);
+    } else if (error == WIRE_ERROR_NONE) {
+        own->state = APPEND_ARRIVED;
+    } else if (error == WIRE_ERROR_UNKNOWN_TOPIC_ID || rejects_producer(error)) {
+        own->state = APPEND_VOID;
+    } else {
+        own->state = APPEND_NEEDS_BATCH;
+        own->repeat_ns = now_ns(forwarder) + LOOK_NS;
+        append->obstacle = error;
+    }
+}
+
+/* Starts an append for each batch of the collected records, or the one of a stuck straggler.
+ * Returns false when the target is gone. */
+static bool send_batches(struct delay_forwarder *forwarder, const struct delay_route *route,
+                         struct delay_append *straggler, int64_t time_ms)
+{
     const struct cluster_topic *target =
         cluster_topic_find_id(forwarder->shard->metadata, &route->target_id);
-    forwarder->refusal = target != NULL ? WIRE_ERROR_NONE : WIRE_ERROR_UNKNOWN_TOPIC_ID;
-    forwarder->sent_ns = now_ns(forwarder);
     if (target == NULL) {
-        return;
+        return false;
     }
     const struct delay_sending sending = {&forwarder->partition->spec, route, &target->rules,
-                                          time_ms};
+                                          time_ms,
+                                          straggler == NULL ? &forwarder->schedule.progress : NULL};
     struct append append = {.topic_id = route->target_id,
                             .writer = TOPIC_WRITER_DELAY,
                             .has_producer = true,
@@ -221,12 +290,70 @@ static void send_batches(struct delay_forwarder *forwarder, int64_t time_ms)
                             .done = appended};
     while ((append.batch =
                 delay_round_take_batch(&forwarder->round, &sending, &append.partition)) != NULL) {
-        struct delay_append *own = memory_allocate(sizeof *own);
-        *own = (struct delay_append){.append = append, .forwarder = forwarder};
-        list_node_init(&own->node);
-        list_append(&forwarder->appends, &own->node);
+        ensure(straggler == NULL || append.partition == straggler->append.partition);
+        struct delay_append *own =
+            straggler != NULL ? straggler : add_append(forwarder, &forwarder->appends);
+        own->append = append;
+        own->state = APPEND_RUNS;
         append_start(forwarder->shard, &own->append);
     }
+    return true;
+}
+
+/* ---- Stragglers ---- */
+
+static void load_stragglers(struct delay_forwarder *forwarder)
+{
+    const struct delay_progress *progress = &forwarder->schedule.progress;
+    for (uint32_t i = 0; i < progress->straggler_count; i++) {
+        if (progress->stragglers[i].is_stuck) {
+            struct delay_append *own = add_append(forwarder, &forwarder->stragglers);
+            own->append.partition = progress->stragglers[i].partition;
+            own->append.obstacle = WIRE_ERROR_LEADER_NOT_AVAILABLE;
+            own->stuck_ns = now_ns(forwarder);
+            own->state = APPEND_NEEDS_BATCH;
+        }
+    }
+}
+
+/* Leaves the partitions behind whose appends still run, as far as the progress has room. */
+static void leave_behind(struct delay_forwarder *forwarder)
+{
+    struct delay_schedule *schedule = &forwarder->schedule;
+    struct delay_append *own;
+    if (!schedule->progress.route.spreads ||
+        cluster_feature_level(forwarder->shard->metadata, CLUSTER_FEATURE_FLOTILLA) <
+            CLUSTER_LEVEL_SAFE_DEFAULTS) {
+        return;
+    }
+    while ((own = append_at(list_first(&forwarder->appends))) != NULL &&
+           delay_schedule_leave_behind(schedule, own->append.partition)) {
+        own->stuck_ns = forwarder->sent_ns;
+        list_remove(&own->node);
+        list_append(&forwarder->stragglers, &own->node);
+    }
+}
+
+/* Releases the stragglers whose append has ended, and all when delay.target has changed.  Returns
+ * one whose batch must be built again, or NULL. */
+static struct delay_append *release_stragglers(struct delay_forwarder *forwarder)
+{
+    struct delay_append *repeated = NULL;
+    struct list stuck;
+    list_init_from(&stuck, &forwarder->stragglers);
+    bool gives_up = !list_is_empty(&stuck) && knows_route(forwarder) && has_other_target(forwarder);
+    for (struct delay_append *own; (own = append_at(list_take_first(&stuck))) != NULL;) {
+        list_append(&forwarder->stragglers, &own->node);
+        if (gives_up || own->state == APPEND_ARRIVED || own->state == APPEND_VOID) {
+            counter_add(&forwarder->shard->stats.delay.forwarded,
+                        delay_schedule_release(&forwarder->schedule, own->append.partition,
+                                               own->state == APPEND_ARRIVED));
+            drop_append(own);
+        } else if (own->state == APPEND_NEEDS_BATCH && now_ns(forwarder) >= own->repeat_ns) {
+            repeated = own;
+        }
+    }
+    return repeated;
 }
 
 /* ---- The phases: each returns the time until it needs the next turn ---- */
@@ -255,6 +382,7 @@ static uint64_t load(struct delay_forwarder *forwarder)
         return NEVER;
     }
     delay_schedule_init(&forwarder->schedule, progress);
+    load_stragglers(forwarder);
     forwarder->phase = forwarder->schedule.progress.is_open ? PHASE_ANNOUNCED : PHASE_IDLE;
     return 0;
 }
@@ -273,7 +401,8 @@ static uint64_t close_round(struct delay_forwarder *forwarder, int64_t time_ms)
     const struct delay_progress *stored = &delay_of(forwarder->partition)->progress;
     const struct delay_progress *progress = &forwarder->schedule.progress;
     if (!is_committed(forwarder) ||
-        (!stored->is_open && stored->oldest_offset >= progress->oldest_offset)) {
+        (!stored->is_open && stored->oldest_offset >= progress->oldest_offset &&
+         stored->straggler_count == progress->straggler_count)) {
         return NEVER;
     }
     uint64_t since_ns = now_ns(forwarder) - forwarder->announced_ns;
@@ -286,16 +415,23 @@ static uint64_t close_round(struct delay_forwarder *forwarder, int64_t time_ms)
 static uint64_t plan(struct delay_forwarder *forwarder, struct time_range time)
 {
     struct delay_schedule *schedule = &forwarder->schedule;
+    forwarder->repeated = release_stragglers(forwarder);
+    if (forwarder->repeated != NULL) {
+        forwarder->phase = PHASE_REPEATING;
+        return 0;
+    }
     uint64_t since_ns = now_ns(forwarder) - forwarder->announced_ns;
-    if (since_ns < ROUND_PAUSE_NS) {
-        return ROUND_PAUSE_NS - since_ns;
+    uint64_t rest_ns =
+        ROUND_PAUSE_NS * (1 + schedule->progress.straggler_count / STRAGGLERS_PER_PAUSE);
+    if (since_ns < rest_ns) {
+        return rest_ns - since_ns;
     }
     if (delay_schedule_begin_round(schedule, time.earliest_ms, round_bytes_max(forwarder))) {
         forwarder->phase = PHASE_PLANNED;
         return 0;
     }
     uint64_t pause_ns = close_round(forwarder, time.latest_ms);
-    if (schedule->heap.count == 0) {
+    if (schedule->heap.count == 0 && list_is_empty(&forwarder->stragglers)) {
         return pause_ns;
     }
     uint64_t due_ms = (uint64_t)delay_schedule_next_ms(schedule) - (uint64_t)time.earliest_ms;
@@ -306,7 +442,8 @@ static uint64_t plan(struct delay_forwarder *forwarder, struct time_range time)
 static void producer_id_taken(struct producer_id_wait *wait, int64_t producer_id)
 {
     struct delay_forwarder *forwarder = container_of(wait, struct delay_forwarder, producer_wait);
-    forwarder->schedule.progress.route = (struct delay_route){.producer_id = producer_id};
+    forwarder->schedule.progress.route.producer_id = producer_id;
+    forwarder->schedule.progress.route.producer_epoch = 0;
     if (producer_id >= 0) {
         delay_forwarder_wake(forwarder);
     }
@@ -323,10 +460,16 @@ static uint64_t announce(struct delay_forwarder *forwarder, struct time_range ti
         forwarder->shard->hooks->take_producer_id(forwarder->shard, &forwarder->producer_wait);
         return LOOK_NS;
     }
-    progress.route.target_id = target->id;
-    progress.route.partition_count = (int32_t)target->partition_count;
-    progress.route.newest_group_id =
-        (int64_t)target->partitions[target->partition_count - 1].raft_group_id;
+    if (list_is_empty(&forwarder->stragglers)) {
+        progress.route.target_id = target->id;
+        progress.route.partition_count = (int32_t)target->partition_count;
+        progress.route.newest_group_id =
+            (int64_t)target->partitions[target->partition_count - 1].raft_group_id;
+    } else if (has_other_target(forwarder)) { /* only plan() can release the stragglers */
+        delay_schedule_cancel_round(&forwarder->schedule);
+        forwarder->phase = PHASE_IDLE;
+        return RETRY_NS;
+    }
     progress.route.producer_epoch++;
     progress.route.spreads =
         cluster_feature_level(forwarder->shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
@@ -339,32 +482,57 @@ static uint64_t announce(struct delay_forwarder *forwarder, struct time_range ti
     return 0;
 }
 
+/* Reads the records of the round.  Returns true when they may leave, and else sets the pause. */
+static bool is_collected(struct delay_forwarder *forwarder, uint64_t *pause_ns)
+{
+    bool reads = delay_round_read(&forwarder->round, forwarder->partition,
+                                  log_start_offset(log_of(forwarder)));
+    *pause_ns = reads ? 0 : RETRY_NS;
+    return !reads && is_committed(forwarder) && knows_route(forwarder);
+}
+
 /* Reads the records while the announcement is being committed. */
 static uint64_t send_round(struct delay_forwarder *forwarder, struct time_range time)
 {
     const struct delay_schedule *schedule = &forwarder->schedule;
+    uint64_t pause_ns;
     if (forwarder->round.copies == NULL) {
         delay_round_init(&forwarder->round, &schedule->round, forwarder->batch_offsets, round_read);
     }
-    if (delay_round_read(&forwarder->round, forwarder->partition,
-                         log_start_offset(log_of(forwarder)))) {
-        return 0;
+    if (!is_collected(forwarder, &pause_ns)) {
+        return pause_ns;
     }
-    if (!is_committed(forwarder) || cluster_next_group_id(forwarder->shard->metadata) <=
-                                        (uint64_t)schedule->progress.route.newest_group_id) {
-        return RETRY_NS;
-    }
-    send_batches(forwarder, time.latest_ms);
-    delay_round_clear(&forwarder->round);
+    bool has_target = send_batches(forwarder, &schedule->progress.route, NULL, time.latest_ms);
+    forwarder->refusal = has_target ? WIRE_ERROR_NONE : WIRE_ERROR_UNKNOWN_TOPIC_ID;
+    forwarder->sent_ns = now_ns(forwarder);
     forwarder->phase = PHASE_SENT;
     return 0;
 }
 
-static bool has_other_target(const struct delay_forwarder *forwarder)
+/* Sends the batch of a stuck straggler again, with the producer and the epoch of its round. */
+static uint64_t repeat_batch(struct delay_forwarder *forwarder, struct time_range time)
 {
-    const struct cluster_topic *target = target_of(forwarder);
-    return target != NULL &&
-           !uuid_equal(&target->id, &forwarder->schedule.progress.route.target_id);
+    const struct delay_schedule *schedule = &forwarder->schedule;
+    struct delay_append *own = forwarder->repeated;
+    uint64_t pause_ns;
+    if (forwarder->round.copies == NULL) {
+        struct delay_entries entries = delay_schedule_stuck_batch(schedule, own->append.partition);
+        delay_round_init(&forwarder->round, &entries, forwarder->batch_offsets, round_read);
+        memory_free(entries.at);
+    }
+    if (!is_collected(forwarder, &pause_ns)) {
+        return pause_ns;
+    }
+    const struct delay_straggler *straggler =
+        delay_straggler_find(&schedule->progress, own->append.partition);
+    struct delay_route route = schedule->progress.route;
+    route.producer_id = straggler->producer_id;
+    route.producer_epoch = straggler->producer_epoch;
+    own->state = APPEND_VOID; /* stays so when the target or all records are deleted */
+    (void)send_batches(forwarder, &route, own, time.latest_ms);
+    delay_round_clear(&forwarder->round);
+    forwarder->phase = PHASE_IDLE;
+    return 0;
 }
 
 /* A new announcement may repeat records, so only a deleted or replaced target, or a producer that
@@ -372,10 +540,9 @@ static bool has_other_target(const struct delay_forwarder *forwarder)
 static uint64_t recover(struct delay_forwarder *forwarder)
 {
     enum wire_error refusal = forwarder->refusal;
-    bool is_rejected = refusal == WIRE_ERROR_INVALID_PRODUCER_EPOCH ||
-                       refusal == WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER ||
-                       refusal == WIRE_ERROR_INVALID_TXN_STATE;
-    cancel_appends(forwarder);
+    bool is_rejected = rejects_producer(refusal);
+    cancel_appends(&forwarder->appends);
+    delay_round_clear(&forwarder->round);
     if (is_rejected) {
         forwarder->schedule.progress.route.producer_id = -1;
     }
@@ -390,11 +557,18 @@ static uint64_t finish(struct delay_forwarder *forwarder)
     if (forwarder->refusal != WIRE_ERROR_NONE) {
         return recover(forwarder);
     }
-    if (!list_is_empty(&forwarder->appends)) {
-        bool is_overdue = now_ns(forwarder) - forwarder->sent_ns >= OBSTACLE_NS;
-        return is_overdue && has_other_target(forwarder) ? recover(forwarder) : LOOK_NS;
+    uint64_t waited_ns = now_ns(forwarder) - forwarder->sent_ns;
+    if (waited_ns >= STRAGGLER_NS) {
+        leave_behind(forwarder);
     }
-    counter_add(&forwarder->shard->stats.delay.forwarded, forwarder->schedule.round.count);
+    if (!list_is_empty(&forwarder->appends)) {
+        return waited_ns < STRAGGLER_NS                                  ? STRAGGLER_NS - waited_ns
+               : waited_ns >= OBSTACLE_NS && has_other_target(forwarder) ? recover(forwarder)
+                                                                         : LOOK_NS;
+    }
+    counter_add(&forwarder->shard->stats.delay.forwarded,
+                delay_round_hold(&forwarder->round, &forwarder->schedule));
+    delay_round_clear(&forwarder->round);
     delay_schedule_end_round(&forwarder->schedule);
     forwarder->due_since_ns = 0;
     forwarder->phase = PHASE_IDLE;
@@ -403,13 +577,13 @@ static uint64_t finish(struct delay_forwarder *forwarder)
 
 /* ---- Turns ---- */
 
-/* Returns the newest answer of the target that holds up the round, or NONE. */
+/* Returns the newest answer of the target that holds up records, or NONE. */
 static enum wire_error answer_of_target(struct delay_forwarder *forwarder)
 {
-    struct list_node *first = list_first(&forwarder->appends);
-    return first != NULL && forwarder->refusal == WIRE_ERROR_NONE
-               ? container_of(first, struct delay_append, node)->append.obstacle
-               : forwarder->refusal;
+    const struct delay_append *first = append_at(list_first(
+        list_is_empty(&forwarder->stragglers) ? &forwarder->appends : &forwarder->stragglers));
+    return first != NULL && forwarder->refusal == WIRE_ERROR_NONE ? first->append.obstacle
+                                                                  : forwarder->refusal;
 }
 
 static enum delay_obstacle obstacle_of(struct delay_forwarder *forwarder)
@@ -439,10 +613,12 @@ static enum delay_obstacle obstacle_of(struct delay_forwarder *forwarder)
                                                       : DELAY_OBSTACLE_TARGET_REFUSES;
 }
 
-static bool has_stood_for(const struct delay_forwarder *forwarder, uint64_t duration_ns)
+static bool has_stood_for(struct delay_forwarder *forwarder, uint64_t duration_ns)
 {
-    return forwarder->due_since_ns != 0 &&
-           now_ns(forwarder) - forwarder->due_since_ns >= duration_ns;
+    const struct delay_append *oldest = append_at(list_first(&forwarder->stragglers));
+    return (forwarder->due_since_ns != 0 &&
+            now_ns(forwarder) - forwarder->due_since_ns >= duration_ns) ||
+           (oldest != NULL && now_ns(forwarder) - oldest->stuck_ns >= duration_ns);
 }
 
 bool delay_status_of(const struct partition *partition, struct delay_status *status)
@@ -453,11 +629,8 @@ bool delay_status_of(const struct partition *partition, struct delay_status *sta
     }
     struct delay_forwarder *forwarder = delay->forwarder;
     const struct delay_schedule *schedule = &forwarder->schedule;
-    int64_t due_ms = delay_schedule_next_ms(schedule);
-    if (schedule->round.count > 0 && schedule->round_due_ms < due_ms) {
-        due_ms = schedule->round_due_ms;
-    }
-    *status = (struct delay_status){.waiting_count = schedule->heap.count + schedule->round.count,
+    int64_t due_ms = delay_schedule_earliest_ms(schedule);
+    *status = (struct delay_status){.waiting_count = delay_schedule_count(schedule),
                                     .next_due_ms = due_ms < INT64_MAX ? due_ms : -1,
                                     .is_complete = forwarder->has_caught_up,
                                     .obstacle = has_stood_for(forwarder, OBSTACLE_NS)
@@ -491,7 +664,7 @@ static void report(struct delay_forwarder *forwarder)
                    forwarder->partition->spec.topic, forwarder->partition->spec.partition,
                    delay_obstacle_text(obstacle_of(forwarder)));
     }
-    set_gauges(forwarder, schedule->heap.count + schedule->round.count, is_stalled);
+    set_gauges(forwarder, delay_schedule_count(schedule), is_stalled);
 }
 
 static uint64_t work(struct delay_forwarder *forwarder, struct time_range time)
@@ -505,7 +678,8 @@ static uint64_t work(struct delay_forwarder *forwarder, struct time_range time)
         pause_ns = forwarder->phase == PHASE_IDLE        ? plan(forwarder, time)
                    : forwarder->phase == PHASE_PLANNED   ? announce(forwarder, time)
                    : forwarder->phase == PHASE_ANNOUNCED ? send_round(forwarder, time)
-                                                         : finish(forwarder);
+                   : forwarder->phase == PHASE_SENT      ? finish(forwarder)
+                                                         : repeat_batch(forwarder, time);
     }
     if (pause_ns > 0) {
         scan(forwarder);
@@ -548,7 +722,8 @@ void delay_forwarder_end(struct delay_forwarder *forwarder)
     if (forwarder == NULL) {
         return;
     }
-    cancel_appends(forwarder);
+    cancel_appends(&forwarder->appends);
+    cancel_appends(&forwarder->stragglers);
     list_remove(&forwarder->producer_wait.node);
     io_timer_stop(forwarder->shard->loop, &forwarder->timer);
     set_gauges(forwarder, 0, false);
@@ -575,6 +750,7 @@ void delay_forwarder_follow(struct partition *partition)
         forwarder->producer_wait.done = producer_id_taken;
         list_node_init(&forwarder->producer_wait.node);
         list_init(&forwarder->appends);
+        list_init(&forwarder->stragglers);
         io_timer_init(&forwarder->timer, take_turn);
         delay_of(partition)->forwarder = forwarder;
     }

@@ -220,16 +220,21 @@ static int32_t keyless_partition(const struct partition_spec *source,
     return (int32_t)((source->partition + turn) % route->partition_count);
 }
 
+int32_t delay_partition_of(const struct partition_spec *source, const struct delay_route *route,
+                           struct wire_bytes key, int64_t offset)
+{
+    return key.length >= 0 ? murmur2_partition(key.data, (size_t)key.length, route->partition_count)
+                           : keyless_partition(source, route, offset);
+}
+
 static void choose_partitions(struct delay_round *round, const struct partition_spec *source,
                               const struct delay_route *route)
 {
     size_t count = 0;
     for (size_t i = 0; i < round->count; i++) {
         struct delay_copy copy = round->copies[i];
-        struct wire_bytes key = record_of(round, &copy).key;
-        copy.partition = key.length >= 0 ? murmur2_partition(key.data, (size_t)key.length,
-                                                             route->partition_count)
-                                         : keyless_partition(source, route, copy.entry.offset);
+        copy.partition =
+            delay_partition_of(source, route, record_of(round, &copy).key, copy.entry.offset);
         round->copies[count] = copy;
         count += copy.is_found;
     }
@@ -261,6 +266,10 @@ struct buf *delay_round_take_batch(struct delay_round *round, const struct delay
     if (round->sent == 0) {
         choose_partitions(round, sending->source, sending->route);
     }
+    while (sending->progress != NULL && round->sent < round->count &&
+           delay_partition_is_stuck(sending->progress, round->copies[round->sent].partition)) {
+        round->sent++;
+    }
     if (round->sent == round->count) {
         return NULL;
     }
@@ -288,4 +297,18 @@ struct buf *delay_round_take_batch(struct delay_round *round, const struct delay
     compression = sending->target->compression >= 0 ? sending->target->compression : compression;
     return wire_batch_writer_compress(&writer, may_compress ? (enum wire_compression)compression
                                                             : WIRE_COMPRESSION_NONE);
+}
+
+size_t delay_round_hold(const struct delay_round *round, struct delay_schedule *schedule)
+{
+    size_t others = 0;
+    for (size_t i = 0; i < round->count; i++) {
+        const struct delay_copy *copy = &round->copies[i];
+        if (delay_partition_is_stuck(&schedule->progress, copy->partition)) {
+            delay_schedule_hold(schedule, copy->partition, copy->entry);
+        } else {
+            others++;
+        }
+    }
+    return others;
 }

@@ -45,10 +45,17 @@ struct delay_sending {
     const struct delay_route *route;
     const struct topic_rules *target;
     int64_t timestamp_ms;
+    const struct delay_progress *progress; /* its stuck stragglers get no batch; may be NULL */
 };
 
 /* Returns the next batch and its partition of the target; NULL: none is left. */
 struct buf *delay_round_take_batch(struct delay_round *round, const struct delay_sending *sending,
                                    int32_t *partition);
+/* Holds the records for stuck stragglers, after the last batch.  Returns the number of others. */
+size_t delay_round_hold(const struct delay_round *round, struct delay_schedule *schedule);
+
+/* Returns the partition of the target for a record of the source. */
+int32_t delay_partition_of(const struct partition_spec *source, const struct delay_route *route,
+                           struct wire_bytes key, int64_t offset);
 
 #endif

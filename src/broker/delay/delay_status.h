@@ -22,7 +22,7 @@ struct delay_status {
 };
 
 /* Returns false unless this broker forwards for the partition.  Accepts a partition of any topic,
- * and takes constant time. */
+ * and visits no records. */
 bool delay_status_of(const struct partition *partition, struct delay_status *status);
 
 #endif

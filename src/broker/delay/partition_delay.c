@@ -192,31 +192,28 @@ static bool admit(struct partition *partition, struct produce_item *item, enum w
 
 /* ---- The applied progress ---- */
 
-static bool is_progress(const struct wire_batch *batch)
-{
-    struct delay_progress progress;
-    return delay_progress_of_batch(&progress, batch);
-}
-
 static void apply(struct partition *partition, const struct wire_batch *batch)
 {
     struct partition_delay *delay = delay_of(partition);
-    struct delay_progress progress;
     if (!wire_batch_is_control(batch)) {
         if (partition->rules.delays && !partition->leadership.is_leader) {
             delay->stamp_ms = batch->max_timestamp; /* the next leader continues from it */
         }
-    } else if (delay_progress_of_batch(&progress, batch)) {
+    } else if (delay_progress_of_batch(&delay->progress, batch)) {
         delay->has_progress = true;
-        delay->progress = progress;
     }
 }
 
-/* The records of an open round are forwarded anew, with a producer and a target of this cluster. */
+/* The records of unfinished rounds are forwarded anew, with a producer and a target of this
+ * cluster. */
 static void forget_route(struct partition *partition)
 {
-    delay_of(partition)->progress.is_open = false;
-    delay_of(partition)->progress.route = DELAY_PROGRESS_NONE.route;
+    struct delay_progress *progress = &delay_of(partition)->progress;
+    progress->is_open = false;
+    progress->route = DELAY_PROGRESS_NONE.route;
+    for (uint32_t i = 0; i < progress->straggler_count; i++) {
+        progress->stragglers[i].is_stuck = false;
+    }
 }
 
 static struct buf *snapshot_write(struct partition *partition)
@@ -236,7 +233,7 @@ static bool snapshot_restore(struct partition *partition, struct wire_cursor *cu
 static void reset(struct partition *partition)
 {
     delay_of(partition)->has_progress = false;
-    delay_of(partition)->progress = DELAY_PROGRESS_NONE;
+    delay_progress_free(&delay_of(partition)->progress);
 }
 
 /* ---- The feature ---- */
@@ -249,6 +246,7 @@ static bool is_wanted(const struct partition *partition)
 static void detach(struct partition *partition)
 {
     delay_forwarder_end(delay_of(partition)->forwarder);
+    reset(partition);
 }
 
 /* Keeps the oldest waiting record, and all later ones. */
@@ -263,7 +261,7 @@ const struct partition_feature delay_feature = {
     .name = "delay",
     .state_bytes = sizeof(struct partition_delay),
     .is_wanted = is_wanted,
-    .owns_control_batch = is_progress,
+    .owns_control_batch = delay_batch_is_progress,
     .snapshot_mark = PARTITION_SNAPSHOT_TAIL,
     .attach = reset,
     .detach = detach,

@@ -57,7 +57,6 @@ static uint32_t checksum_of(const struct wire_record *record)
 
 static bool is_forwarded(const struct wire_batch *batch, struct wire_bytes headers)
 {
-    struct delay_progress progress;
     struct wire_header header;
     while (wire_header_take(&headers, &header)) {
         const struct wire_string key = {(const char *)header.key.data, header.key.length};
@@ -65,7 +64,7 @@ static bool is_forwarded(const struct wire_batch *batch, struct wire_bytes heade
             return true;
         }
     }
-    return wire_batch_is_control(batch) && delay_progress_of_batch(&progress, batch);
+    return delay_batch_is_progress(batch);
 }
 
 /* Takes the first batch's last record that is not behind the fetched offset. */

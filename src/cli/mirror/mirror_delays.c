@@ -124,7 +124,7 @@ bool mirror_is_forwarded(struct mirror *mirror, const struct mirror_partition *p
 {
     struct offset_range range;
     struct log_cursor cursor;
-    struct delay_progress progress;
+    struct delay_progress progress = DELAY_PROGRESS_NONE;
     if ((partition->topic->delay_target == NULL && partition->topic->delay_depth == 0) ||
         !partition_list_range(&mirror->source, partition->from, &range)) {
         return false;
@@ -141,5 +141,6 @@ bool mirror_is_forwarded(struct mirror *mirror, const struct mirror_partition *p
         }
     }
     log_cursor_close(&cursor);
+    delay_progress_free(&progress);
     return cursor.state == LOG_CURSOR_COMPLETE;
 }

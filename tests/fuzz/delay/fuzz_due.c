@@ -48,11 +48,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t length)
     check_printed_forms(text);
     check_passage(&batch, text);
 
-    struct delay_progress progress;
+    struct delay_progress progress = DELAY_PROGRESS_NONE;
     if (delay_progress_decode(&progress, data, length)) {
         struct buf *again = delay_progress_encode(&progress);
-        ensure(again->length_bytes == length && progress.step_count <= DELAY_STEPS_MAX);
+        ensure(again->length_bytes == length && progress.steps.count <= DELAY_STEPS_MAX);
         buf_release(again);
+        delay_progress_free(&progress);
     }
     return 0;
 }

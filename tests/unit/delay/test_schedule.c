@@ -3,9 +3,13 @@
  * test_schedule.c -- plays seeded histories of a partition against the schedule: records with any
  * due time, a clock that jumps both ways, deletions, and leaders that end at any moment.
  *
+ * Partitions of the target fail to confirm their batches, and are left behind.
+ *
  * Rules: no record leaves early; each leaves in exactly one announced round; a later leader finds
- * the same round; nothing that waits lies below the stored oldest offset; all leave in the end.
+ * the same round, and the same batch for a stuck partition; nothing that waits lies below the
+ * stored oldest offset; all leave in the end.
  */
+#include "base/memory.h"
 #include "base/prng.h"
 #include "delay/obstacle.h"
 #include "delay/schedule.h"
@@ -19,6 +23,7 @@
 #define RECORDS 300
 #define SEEDS 400
 #define RECORD_BYTES 100
+#define PARTITIONS 3
 
 struct history {
     struct prng prng;
@@ -31,7 +36,15 @@ struct history {
     struct delay_progress stored;
     struct delay_schedule schedule;
     uint32_t steps_max;
+    uint32_t stuck_round[PARTITIONS]; /* in which each partition was last left behind */
+    uint64_t failure_percent;         /* of the batches */
+    uint32_t repeated_count;          /* of records in the batches of stuck partitions */
 };
+
+static int32_t partition_of(int64_t offset)
+{
+    return (int32_t)(offset * offset / 7 % PARTITIONS);
+}
 
 static uint64_t draw(struct history *history, uint64_t bound)
 {
@@ -40,13 +53,16 @@ static uint64_t draw(struct history *history, uint64_t bound)
 
 static void store(struct history *history)
 {
-    history->schedule.progress.route = (struct delay_route){.partition_count = 1};
+    history->schedule.progress.route =
+        (struct delay_route){.partition_count = PARTITIONS, .producer_id = history->round};
     struct buf *bytes = delay_progress_encode(&history->schedule.progress);
     assert_true(delay_progress_decode(&history->stored, bytes->data, bytes->length_bytes));
     buf_release(bytes);
     for (int64_t i = history->start_offset; i < history->stored.oldest_offset; i++) {
         assert_true(history->round_of[i] != 0);
         assert_true(history->round_of[i] != history->round || !history->stored.is_open);
+        assert_true(history->round_of[i] != history->stuck_round[partition_of(i)] ||
+                    !delay_partition_is_stuck(&history->stored, partition_of(i)));
     }
 }
 
@@ -56,7 +72,8 @@ static void scan(struct history *history)
     int64_t end = delay_schedule_scan_end(schedule, history->end_offset);
     int64_t offset = schedule->scanned_offset;
     for (uint64_t left = 1 + draw(history, 40); left > 0 && offset < end; left--, offset++) {
-        delay_schedule_add(schedule, offset, history->due_ms[offset], RECORD_BYTES);
+        delay_schedule_add(schedule, offset, history->due_ms[offset], RECORD_BYTES,
+                           partition_of(offset));
     }
     delay_schedule_scanned(schedule, offset);
 }
@@ -79,37 +96,91 @@ static void begin_round(struct history *history, size_t bytes_max)
         assert_true(history->due_ms[offset] <= history->now_ms);
         assert_true(history->due_ms[offset] <= delay_schedule_next_ms(schedule));
         assert_int_equal(history->round_of[offset], 0);
-        history->round_of[offset] = history->round;
+        if (!delay_partition_is_stuck(&schedule->progress, partition_of(offset))) {
+            history->round_of[offset] = history->round;
+        }
     }
     store(history);
+}
+
+/* Checks that the entries are the records of this round; partition -1: for all that are not stuck.
+ */
+static void check_batch(struct history *history, const struct delay_entries *entries,
+                        uint32_t round, int32_t partition)
+{
+    int64_t missing = 0;
+    for (int64_t i = history->start_offset; i < history->end_offset; i++) {
+        missing += history->round_of[i] == round && (partition < 0 || partition_of(i) == partition);
+    }
+    for (size_t i = 0; i < entries->count; i++) {
+        int64_t offset = entries->at[i].offset;
+        if (partition >= 0 ||
+            !delay_partition_is_stuck(&history->schedule.progress, partition_of(offset))) {
+            assert_int_equal(history->round_of[offset], round);
+            missing -= offset >= history->start_offset;
+        }
+    }
+    assert_int_equal(missing, 0);
 }
 
 static void end_round(struct history *history)
 {
     struct delay_schedule *schedule = &history->schedule;
-    int64_t missing = 0;
-    for (int64_t i = history->start_offset; i < history->end_offset; i++) {
-        missing += history->round_of[i] == history->round;
+    check_batch(history, &schedule->round, history->round, -1);
+    for (size_t i = 0; i < schedule->round.count; i++) {
+        int32_t partition = partition_of(schedule->round.at[i].offset);
+        if (!delay_partition_is_stuck(&schedule->progress, partition) &&
+            draw(history, 100) < history->failure_percent &&
+            delay_schedule_leave_behind(schedule, partition)) {
+            history->stuck_round[partition] = history->round;
+        }
     }
     for (size_t i = 0; i < schedule->round.count; i++) {
-        assert_int_equal(history->round_of[schedule->round.at[i].offset], history->round);
-        missing -= schedule->round.at[i].offset >= history->start_offset;
+        int32_t partition = partition_of(schedule->round.at[i].offset);
+        if (delay_partition_is_stuck(&schedule->progress, partition)) {
+            delay_schedule_hold(schedule, partition, schedule->round.at[i]);
+        }
     }
-    assert_int_equal(missing, 0);
     delay_schedule_end_round(schedule);
-    if (schedule->progress.step_count > history->steps_max) {
-        history->steps_max = schedule->progress.step_count;
+    if (schedule->progress.steps.count > history->steps_max) {
+        history->steps_max = schedule->progress.steps.count;
     }
+}
+
+/* Repeats the batch of a stuck partition, which may take it this time. */
+static void repeat_batch(struct history *history, int32_t partition)
+{
+    struct delay_schedule *schedule = &history->schedule;
+    uint32_t round = history->stuck_round[partition];
+    assert_int_equal(delay_straggler_find(&schedule->progress, partition)->producer_id, round);
+    struct delay_entries batch = delay_schedule_stuck_batch(schedule, partition);
+    check_batch(history, &batch, round, partition);
+    history->repeated_count += (uint32_t)batch.count;
+    if (draw(history, 50) >= history->failure_percent) {
+        bool is_void = draw(history, 10) == 0;
+        assert_int_equal(delay_schedule_release(schedule, partition, !is_void),
+                         is_void ? 0 : batch.count);
+        for (size_t i = 0; is_void && i < batch.count; i++) {
+            history->round_of[batch.at[i].offset] = 0;
+        }
+        if (is_void) {
+            store(history);
+        }
+    }
+    memory_free(batch.at);
 }
 
 static void lead(struct history *history, size_t bytes_max)
 {
     struct delay_schedule *schedule = &history->schedule;
+    int32_t partition = (int32_t)draw(history, 2 * PARTITIONS);
     delay_schedule_forget(schedule, history->start_offset);
     if (!delay_schedule_is_loaded(schedule) || draw(history, 2) == 0) {
         scan(history);
     } else if (schedule->progress.is_open) {
         end_round(history);
+    } else if (delay_partition_is_stuck(&schedule->progress, partition)) {
+        repeat_batch(history, partition);
     } else {
         begin_round(history, bytes_max);
     }
@@ -140,14 +211,17 @@ static void every_record_leaves_once_and_never_early(void **state)
 {
     (void)state;
     uint32_t steps_max = 0;
+    uint32_t repeated_count = 0;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
-        struct history history = {.now_ms = 1000000, .stored = DELAY_PROGRESS_NONE};
+        struct history history = {
+            .now_ms = 1000000, .stored = DELAY_PROGRESS_NONE, .failure_percent = seed % 5 * 12};
         prng_init(&history.prng, seed);
         delay_schedule_init(&history.schedule, &history.stored);
         while (history.end_offset < RECORDS) {
             happen(&history, seed % 2 == 0);
         }
         history.now_ms = 2000000;
+        history.failure_percent = 0;
         for (int i = 0; i < 400; i++) {
             lead(&history, 50 * RECORD_BYTES);
         }
@@ -156,10 +230,41 @@ static void every_record_leaves_once_and_never_early(void **state)
         }
         assert_int_equal(history.stored.oldest_offset, RECORDS);
         assert_int_equal(history.schedule.heap.capacity + history.schedule.round.capacity, 0);
+        assert_int_equal(history.schedule.progress.straggler_count, 0);
+        repeated_count += history.repeated_count;
+        delay_progress_free(&history.stored);
         steps_max = history.steps_max > steps_max ? history.steps_max : steps_max;
         delay_schedule_free(&history.schedule);
     }
     assert_int_equal(steps_max, DELAY_STEPS_MAX); /* the histories reach the limit */
+    assert_true(repeated_count > SEEDS);
+}
+
+static void a_new_target_gets_the_records_of_stragglers_and_cancelled_rounds(void **state)
+{
+    (void)state;
+    struct delay_schedule schedule;
+    delay_schedule_init(&schedule, &DELAY_PROGRESS_NONE);
+    schedule.progress.route = (struct delay_route){.partition_count = 2};
+    delay_schedule_add(&schedule, 0, 10, RECORD_BYTES, 0);
+    delay_schedule_add(&schedule, 1, 20, RECORD_BYTES, 0);
+    assert_true(delay_schedule_begin_round(&schedule, 10, SIZE_MAX));
+    assert_true(delay_schedule_leave_behind(&schedule, 1));
+    delay_schedule_hold(&schedule, 1, schedule.round.at[0]);
+    delay_schedule_end_round(&schedule);
+    assert_true(delay_schedule_begin_round(&schedule, 20, SIZE_MAX));
+    delay_schedule_cancel_round(&schedule);
+    assert_int_equal(delay_schedule_count(&schedule), 2);
+    assert_int_equal(delay_schedule_earliest_ms(&schedule), 10);
+
+    assert_int_equal(delay_schedule_release(&schedule, 1, false), 0);
+    schedule.progress.route.partition_count = 5;
+    assert_true(delay_schedule_begin_round(&schedule, 20, SIZE_MAX));
+    assert_int_equal(schedule.round.count, 2);
+    assert_false(delay_schedule_leave_behind(&schedule, 4));
+    delay_schedule_end_round(&schedule);
+    assert_int_equal(schedule.progress.straggler_count, 0);
+    delay_schedule_free(&schedule);
 }
 
 static void a_million_records_take_sixteen_megabytes(void **state)
@@ -168,7 +273,7 @@ static void a_million_records_take_sixteen_megabytes(void **state)
     struct delay_schedule schedule;
     delay_schedule_init(&schedule, &DELAY_PROGRESS_NONE);
     for (int64_t offset = 0; offset < 1000000; offset++) {
-        delay_schedule_add(&schedule, offset, offset, RECORD_BYTES);
+        delay_schedule_add(&schedule, offset, offset, RECORD_BYTES, 0);
     }
     assert_true(schedule.heap.capacity * sizeof *schedule.heap.at <= 16 << 20);
     delay_schedule_forget(&schedule, 999000);
@@ -191,7 +296,7 @@ static void only_a_valid_control_batch_is_a_progress(void **state)
 {
     (void)state;
     struct delay_progress written = {.oldest_offset = 5};
-    struct delay_progress read;
+    struct delay_progress read = DELAY_PROGRESS_NONE;
     assert_true(is_progress(delay_progress_batch(&written, 0), 9, &read));
     assert_int_equal(read.oldest_offset, 5);
     assert_true(is_progress(delay_progress_batch(&written, 0), 5, &read));
@@ -214,7 +319,7 @@ static void the_progress_says_whether_its_round_spreads(void **state)
     (void)state;
     for (int spreads = 0; spreads < 2; spreads++) {
         const struct delay_progress written = {.route = {.newest_group_id = 7, .spreads = spreads}};
-        struct delay_progress read;
+        struct delay_progress read = DELAY_PROGRESS_NONE;
         assert_true(is_progress(delay_progress_batch(&written, 0), 9, &read));
         assert_int_equal(read.route.spreads, spreads);
         assert_int_equal(read.route.newest_group_id, 7);
@@ -224,12 +329,22 @@ static void the_progress_says_whether_its_round_spreads(void **state)
 static void impossible_numbers_and_other_control_records_are_no_progress(void **state)
 {
     (void)state;
+    struct delay_straggler stragglers[] = {{.partition = 1}, {.partition = 1, .is_stuck = true}};
     const struct delay_progress impossible[] = {
+        {.stragglers = stragglers, .straggler_count = 1, .straggler_partition_count = 1},
+        {.stragglers = stragglers,
+         .straggler_count = 2,
+         .straggler_partition_count = 2,
+         .route.partition_count = 2},
+        {.stragglers = stragglers + 1,
+         .straggler_count = 1,
+         .straggler_partition_count = 2,
+         .route.partition_count = 3},
         {.oldest_offset = -1},
         {.route.producer_epoch = -1},
         {.is_open = true, .route = {.partition_count = 1, .producer_id = -1}},
     };
-    struct delay_progress read;
+    struct delay_progress read = DELAY_PROGRESS_NONE;
     for (size_t i = 0; i < sizeof impossible / sizeof impossible[0]; i++) {
         assert_false(is_progress(delay_progress_batch(&impossible[i], 0), 9, &read));
     }
@@ -258,6 +373,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_record_leaves_once_and_never_early),
+        cmocka_unit_test(a_new_target_gets_the_records_of_stragglers_and_cancelled_rounds),
         cmocka_unit_test(a_million_records_take_sixteen_megabytes),
         cmocka_unit_test(only_a_valid_control_batch_is_a_progress),
         cmocka_unit_test(the_progress_says_whether_its_round_spreads),
