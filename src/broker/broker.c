@@ -133,7 +133,25 @@ static bool prepare_shards(struct broker *broker, char *error, size_t error_size
     return true;
 }
 
-static bool prepare(struct broker *broker, char *error, size_t error_size)
+static bool open_directory(struct broker *broker, bool is_returning, const struct uuid *fresh_id,
+                           char *error, size_t error_size)
+{
+    const struct broker_config *config = broker->config;
+    if (is_returning) {
+        return data_directory_take_back(&broker->directory, config, fresh_id, &broker->incarnation,
+                                        error, error_size);
+    }
+    if (!first_start_check_place(config->data_directory, error, error_size) ||
+        !first_start_is_past_or_allowed(config->data_directory, error, error_size) ||
+        !data_directory_open(&broker->directory, config, fresh_id, &broker->incarnation, error,
+                             error_size)) {
+        return false;
+    }
+    first_start_end(config->data_directory);
+    return true;
+}
+
+static bool prepare(struct broker *broker, bool is_returning, char *error, size_t error_size)
 {
     const struct broker_config *config = broker->config;
     if (config->broker_id == 0 || config->broker_id > INT32_MAX) {
@@ -151,13 +169,9 @@ static bool prepare(struct broker *broker, char *error, size_t error_size)
     io_random_secure(loop, &secret, sizeof secret);
     broker->quota_ledger = quota_ledger_new(secret);
     struct uuid fresh_directory_id = random_uuid(loop);
-    if (!first_start_check_place(config->data_directory, error, error_size) ||
-        !first_start_is_past_or_allowed(config->data_directory, error, error_size) ||
-        !data_directory_open(&broker->directory, config, &fresh_directory_id, &broker->incarnation,
-                             error, error_size)) {
+    if (!open_directory(broker, is_returning, &fresh_directory_id, error, error_size)) {
         return false;
     }
-    first_start_end(config->data_directory);
     bool is_told = cluster_directory_take(
         &broker->own_directory, &broker->directory.id, (int64_t)broker->directory.first_start,
         broker->directory.starts, (int32_t)broker->directory.start_count);
@@ -173,7 +187,8 @@ static bool prepare(struct broker *broker, char *error, size_t error_size)
            prepare_shards(broker, error, error_size);
 }
 
-struct broker *broker_start(const struct broker_config *config, char *error, size_t error_size)
+static struct broker *start(const struct broker_config *config, bool is_returning, char *error,
+                            size_t error_size)
 {
     struct broker *broker = memory_allocate_zeroed(sizeof *broker);
     broker->config = config;
@@ -188,7 +203,7 @@ struct broker *broker_start(const struct broker_config *config, char *error, siz
     broker->given_up = memory_allocate_zeroed(sizeof *broker->given_up);
     broker->certificates = memory_allocate_zeroed(sizeof *broker->certificates);
     broker->admission = memory_allocate_zeroed(sizeof *broker->admission);
-    if (!prepare(broker, error, error_size)) {
+    if (!prepare(broker, is_returning, error, error_size)) {
         broker_free(broker);
         return NULL;
     }
@@ -204,15 +219,25 @@ struct broker *broker_start(const struct broker_config *config, char *error, siz
     return broker;
 }
 
+struct broker *broker_start(const struct broker_config *config, char *error, size_t error_size)
+{
+    return start(config, false, error, error_size);
+}
+
+struct broker *broker_return(const struct broker_config *config, char *error, size_t error_size)
+{
+    return start(config, true, error, error_size);
+}
+
 void broker_request_reload(struct broker *broker)
 {
     certificate_watch_hurry(broker->certificates);
 }
 
-int broker_wait(struct broker *broker)
+enum broker_end broker_wait(struct broker *broker)
 {
     shards_join(broker->shards);
-    return 0;
+    return broker->is_returning ? BROKER_END_RETURNING : BROKER_END_STOPPED;
 }
 
 void broker_free(struct broker *broker)

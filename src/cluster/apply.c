@@ -155,7 +155,7 @@ static bool apply_broker_registered(struct cluster_metadata *metadata, struct wi
         broker.directory =
             known->directory; /* an earlier version sends no id; assume the known one */
     } else if (known != NULL && !uuid_equal(&known->directory.id, &broker.directory.id)) {
-        metadata_give_up_directory(metadata, broker.id, &known->directory.id);
+        metadata_replace_directory(metadata, known, &broker.directory.id);
     }
     if (metadata->broker_count == 0) {
         metadata->id = cluster_id;
@@ -234,7 +234,8 @@ static bool apply_broker_unregistered(struct cluster_metadata *metadata, struct 
     change->kind = CLUSTER_CHANGE_BROKER_REMOVED;
     change->broker_id = broker->id;
     topic_config_clear(metadata_broker_config(metadata, record.broker_id));
-    metadata_give_up_directory(metadata, record.broker_id, &broker->directory.id);
+    metadata_give_up_directory(metadata, record.broker_id, &broker->directory.id, false);
+    metadata_forbid_returns(metadata, record.broker_id);
     metadata_remove_broker(metadata, record.broker_id);
     return true;
 }
@@ -258,7 +259,9 @@ static bool apply_directory_given_up(struct cluster_metadata *metadata, struct w
     struct cluster_broker broker = *known;
     broker.directory = (struct cluster_directory){0};
     metadata_put_broker(metadata, &broker);
-    metadata_give_up_directory(metadata, broker.id, &record.directory_id);
+    metadata_give_up_directory(metadata, broker.id, &record.directory_id, false);
+    /* After a recovery, an old log may have other entries at the same terms and indexes. */
+    metadata_forbid_returns(metadata, 0);
     change->kind = CLUSTER_CHANGE_BROKER;
     change->broker_id = broker.id;
     return true;

@@ -272,11 +272,12 @@ uint64_t cluster_broker_replica_count(const struct cluster_metadata *metadata, u
 
 /* Verdict on the data directory with which a broker comes (directory.c). */
 enum cluster_directory_verdict {
-    CLUSTER_DIRECTORY_CURRENT,  /* nothing newer is known */
-    CLUSTER_DIRECTORY_LEFT,     /* the broker left the cluster with it, and is not registered */
-    CLUSTER_DIRECTORY_REPLACED, /* the broker has registered with another one since */
-    CLUSTER_DIRECTORY_LOST,     /* an operator gave it up, and the broker has no other one yet */
-    CLUSTER_DIRECTORY_OLD_COPY, /* an older copy, which lacks a later start of the broker */
+    CLUSTER_DIRECTORY_CURRENT,   /* nothing newer is known */
+    CLUSTER_DIRECTORY_LEFT,      /* the broker left the cluster with it, and is not registered */
+    CLUSTER_DIRECTORY_REPLACED,  /* the broker has registered with another one since */
+    CLUSTER_DIRECTORY_LOST,      /* an operator gave it up, and the broker has no other one yet */
+    CLUSTER_DIRECTORY_OLD_COPY,  /* an older copy, which lacks a later start of the broker */
+    CLUSTER_DIRECTORY_DISPLACED, /* a new disk took its place; it may return under a new id */
 };
 
 /* Fills in the directory from the fields of a message or record, and copies id and starts. starts
@@ -284,17 +285,20 @@ enum cluster_directory_verdict {
  * there are too many starts. */
 bool cluster_directory_take(struct cluster_directory *directory, const struct uuid *id,
                             int64_t first_start, const struct uuid *starts, int32_t start_count);
-/* Compares the directory with the metadata.  Every verdict except CURRENT is final, whatever is
- * committed later. */
+/* Compares the directory with the metadata.  A directory id that is not CURRENT never becomes so
+ * again, whatever is committed later. */
 enum cluster_directory_verdict cluster_directory_judge(const struct cluster_metadata *metadata,
                                                        uint32_t broker_id,
                                                        const struct cluster_directory *directory);
+/* Returns the next id of a directory that keeps its data.  All ids of one directory begin alike,
+ * which tells a new disk from a directory that was only renewed.  fresh_id is random. */
+struct uuid cluster_directory_renewed_id(const struct uuid *id, const struct uuid *fresh_id);
 /* Iterates over the given-up data directories of registered brokers, from position 0.  Returns
  * false at the end. */
 bool cluster_directory_next_given_up(const struct cluster_metadata *metadata, size_t *position,
                                      uint32_t *broker_id, struct uuid *directory_id);
 /* Returns the error that refuses the registration: NONE for CURRENT, BROKER_ID_NOT_REGISTERED for
- * LEFT, else STALE_BROKER_EPOCH. */
+ * LEFT, DUPLICATE_BROKER_REGISTRATION for DISPLACED, else STALE_BROKER_EPOCH. */
 enum wire_error cluster_directory_error(enum cluster_directory_verdict verdict);
 /* Returns a text for the operator: what is wrong and what to do. */
 const char *cluster_directory_text(enum cluster_directory_verdict verdict);

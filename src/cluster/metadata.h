@@ -33,6 +33,7 @@ struct broker_config_entry {
 struct given_up_directory {
     uint32_t broker_id;
     struct uuid directory_id;
+    bool may_return; /* under a new id: CLUSTER_DIRECTORY_DISPLACED */
 };
 
 /* The replicas that a broker holds, including those that are being added or removed. */
@@ -123,7 +124,12 @@ bool metadata_may_hold(const struct cluster_metadata *metadata,
 /* Remembers that this directory of the broker is given up, and forgets the oldest one when there
  * are too many.  Does nothing when the id is zero. */
 void metadata_give_up_directory(struct cluster_metadata *metadata, uint32_t broker_id,
-                                const struct uuid *directory_id);
+                                const struct uuid *directory_id, bool may_return);
+/* Gives up the directory of a broker that registers with another one. */
+void metadata_replace_directory(struct cluster_metadata *metadata,
+                                const struct cluster_broker *broker, const struct uuid *new_id);
+/* Lets no given-up directory of the broker return any more; broker_id 0: of all brokers. */
+void metadata_forbid_returns(struct cluster_metadata *metadata, uint32_t broker_id);
 
 /* Returns the dynamic configs of a broker, or with id 0 those of all brokers, to be changed. */
 struct topic_config *metadata_broker_config(struct cluster_metadata *metadata, uint32_t broker_id);

@@ -26,6 +26,7 @@
 #include "wire/topic_state.h"
 
 #define FORMAT_VERSION 0
+#define MAY_RETURN_VERSION 1 /* of DirectoryGivenUp */
 #define CHECKSUM_POSITION 2
 #define CHECKED_POSITION 6 /* where the checksummed bytes begin */
 
@@ -123,10 +124,12 @@ static void write_given_up(struct wire_writer *writer, const struct given_up_dir
     struct directory_given_up_record record = {
         .broker_id = given_up->broker_id,
         .directory_id = given_up->directory_id,
+        .may_return = given_up->may_return,
     };
+    int16_t version = given_up->may_return ? MAY_RETURN_VERSION : CLUSTER_RECORD_VERSION;
     size_t position = cluster_record_frame_begin(writer);
-    cluster_record_begin(writer, CLUSTER_RECORD_DIRECTORY_GIVEN_UP);
-    directory_given_up_record_encode(&record, CLUSTER_RECORD_VERSION, writer);
+    cluster_record_begin_version(writer, CLUSTER_RECORD_DIRECTORY_GIVEN_UP, version);
+    directory_given_up_record_encode(&record, version, writer);
     cluster_record_frame_end(writer, position);
 }
 
@@ -283,7 +286,7 @@ static bool restore_given_up(struct cluster_metadata *metadata, struct wire_curs
         before == METADATA_GIVEN_UP_MAX) {
         return false;
     }
-    metadata_give_up_directory(metadata, record.broker_id, &record.directory_id);
+    metadata_give_up_directory(metadata, record.broker_id, &record.directory_id, record.may_return);
     return metadata->given_up_count == before + 1;
 }
 

@@ -114,11 +114,12 @@ struct signal_wait {
     struct broker *broker;
     struct log_sink *sink;
     struct ready_line *ready_line; /* may be NULL */
+    bool has_signal;               /* SIGINT or SIGTERM; valid when the thread has ended */
 };
 
 static void *wait_for_signal(void *context)
 {
-    const struct signal_wait *wait = context;
+    struct signal_wait *wait = context;
     pthread_t watch;
     sigset_t signals;
     int received = 0;
@@ -129,6 +130,7 @@ static void *wait_for_signal(void *context)
         trace_info("SIGHUP received: the broker continues; SIGTERM stops it");
         broker_request_reload(wait->broker);
     }
+    wait->has_signal = true;
     trace_info("%s received: stopping", received == SIGINT ? "SIGINT" : "SIGTERM");
     if (pthread_create(&watch, NULL, end_in_time, wait->sink) == 0) {
         pthread_detach(watch);
@@ -152,15 +154,14 @@ static int refuse_start(struct log_sink *sink, const char *error)
     return EXIT_REFUSED;
 }
 
-static int run(const struct broker_config *config, const struct config_sources *sources,
-               struct log_sink *sink)
+/* Runs a broker until it has stopped.  is_returning says before and afterwards whether the cluster
+ * takes the data directory back, which needs a second start. */
+static int run_once(const struct broker_config *config, const struct config_sources *sources,
+                    struct log_sink *sink, bool *is_returning)
 {
     char error[512];
-    if (sources->is_dev &&
-        first_start_allow(config->data_directory, error, sizeof error) == FIRST_START_FAILED) {
-        return refuse_start(sink, error);
-    }
-    struct broker *broker = broker_start(config, error, sizeof error);
+    struct broker *broker = *is_returning ? broker_return(config, error, sizeof error)
+                                          : broker_start(config, error, sizeof error);
     if (broker == NULL) {
         return refuse_start(sink, error);
     }
@@ -180,12 +181,12 @@ static int run(const struct broker_config *config, const struct config_sources *
     struct ready_line *ready_line =
         sources->reads_kafka_environment ? ready_line_start(broker, config->broker_id) : NULL;
     pthread_t signal_thread;
-    struct signal_wait wait = {broker, sink, ready_line};
+    struct signal_wait wait = {.broker = broker, .sink = sink, .ready_line = ready_line};
     int result = pthread_create(&signal_thread, NULL, wait_for_signal, &wait);
     if (result != 0) {
         broker_request_stop(broker);
     }
-    int status = broker_wait(broker);
+    enum broker_end end = broker_wait(broker);
     if (result == 0) {
         pthread_cancel(signal_thread);
         pthread_join(signal_thread, NULL);
@@ -199,6 +200,23 @@ static int run(const struct broker_config *config, const struct config_sources *
                  strerror(result));
         return refuse_start(sink, error);
     }
+    *is_returning = end == BROKER_END_RETURNING && !wait.has_signal;
+    return 0;
+}
+
+static int run(const struct broker_config *config, const struct config_sources *sources,
+               struct log_sink *sink)
+{
+    char error[512];
+    if (sources->is_dev &&
+        first_start_allow(config->data_directory, error, sizeof error) == FIRST_START_FAILED) {
+        return refuse_start(sink, error);
+    }
+    bool is_returning = false;
+    int status = 0;
+    do {
+        status = run_once(config, sources, sink, &is_returning);
+    } while (status == 0 && is_returning);
     return status;
 }
 

@@ -255,7 +255,8 @@ int64_t commit_checkpoint_create(const char *directory, const struct commit_chec
     return result != 0 ? result : (int64_t)entries.count;
 }
 
-int64_t commit_checkpoint_doubt_all(const char *directory)
+/* new_first_page NULL: the first page stays. */
+static int64_t doubt_stored(const char *directory, const uint8_t *new_first_page)
 {
     struct commit_checkpoint_owner owner;
     struct entries entries = {0};
@@ -265,10 +266,25 @@ int64_t commit_checkpoint_doubt_all(const char *directory)
         add_stored(&entries, content);
         result = decode_head(&owner, content) ? doubt(&entries, directory) : -EBADMSG;
     }
-    result = result != 0 ? result : replace(directory, content->data, &entries, 1);
+    if (result == 0) {
+        result = replace(directory, new_first_page != NULL ? new_first_page : content->data,
+                         &entries, 1);
+    }
     buf_release(content);
     memory_free(entries.items);
     return result != 0 ? result : (int64_t)entries.count;
+}
+
+int64_t commit_checkpoint_doubt_all(const char *directory)
+{
+    return doubt_stored(directory, NULL);
+}
+
+int64_t commit_checkpoint_renew(const char *directory, const struct commit_checkpoint_owner *owner)
+{
+    uint8_t first_page[COMMIT_CHECKPOINT_PAGE_BYTES] = {0};
+    encode_head(owner, first_page);
+    return doubt_stored(directory, first_page);
 }
 
 static bool is_arranged(const struct buf *content, uint32_t shard_count)

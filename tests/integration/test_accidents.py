@@ -524,7 +524,7 @@ def test_an_only_replica_in_doubt_goes_on(make_cluster):
         second.start()
         assert wait_for(lambda: reachable(lambda: stored_numbers(second)), "the records") == [[0]]
     assert second.stop() == 0
-    assert not second.log_has("the data is lost")
+    assert not second.log_has("had the only replica")
 
 
 def test_a_copy_from_before_the_other_replicas_left_is_reported_as_lost(make_cluster):

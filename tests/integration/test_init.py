@@ -6,7 +6,9 @@ import subprocess
 import tempfile
 
 import pytest
-from cluster import BUILD, PATIENCE_SECONDS
+import stalls
+from cluster import BUILD, PATIENCE_SECONDS, Broker, wait_for
+from levels import NEWEST, wait_for_level
 
 
 def flotillad(*arguments, cwd=None):
@@ -120,3 +122,93 @@ def test_root_makes_the_directory_for_the_owner_of_its_parent():
         shutil.chown(parent, "nobody")
         assert flotillad("--environment", "--init", "--data-directory", f"{parent}/data").returncode == 0
         assert pathlib.Path(parent, "data").owner() == "nobody"
+
+
+# ---- A disk comes back ----
+
+def change_disk(broker, old_name, new_name=None):
+    """Moves the broker's directory to old_name, and starts the broker with the one at new_name, or with a new one."""
+    broker.stop()
+    broker.directory.rename(broker.directory.with_name(old_name))
+    if new_name:
+        broker.directory.with_name(new_name).rename(broker.directory)
+    broker.start()
+
+
+def create_on_third(cluster, topic):
+    cluster.create_topic(topic, replication=3)
+    cluster.tool("topic", "reassign", topic, "--replicas", 3, "--wait")
+    cluster.tool("produce", topic, "-v", topic)
+
+
+def read(cluster, topic):
+    return cluster.tool("consume", topic, "--exit").stdout.split()
+
+
+@pytest.fixture
+def displaced(make_cluster):
+    """Returns a cluster whose broker 3 runs on a new disk. The disk "true" has the only replica of the topic "first"."""
+    cluster = make_cluster(tls=False).start()
+    wait_for_level(cluster, NEWEST)
+    create_on_third(cluster, "first")
+    cluster.create_topic("shared", replication=3)
+    cluster.tool("produce", "shared", "-v", "before")
+    change_disk(cluster.brokers[3], "true")
+    cluster.wait_until_ready()
+    cluster.tool("produce", "shared", "-v", "meanwhile")
+    return cluster
+
+
+def test_each_disk_that_comes_back_brings_its_only_replicas(displaced):
+    third = displaced.brokers[3]
+    third.wait_for_log("start the broker with that disk")
+    displaced.tool("topic", "create", "second", "-p", 3, "-r", 1)
+    for partition in range(3):
+        displaced.tool("produce", "second", "-p", partition, "-v", "second")
+    change_disk(third, "other", "true")
+    displaced.wait_until_ready()
+    assert read(displaced, "first") == ["first"]
+    wait_for(lambda: displaced.replicas_agree("shared"), "the refilled replica")
+    displaced.tool("topic", "reassign", "shared", "--replicas", "3,1,2", "--wait")
+    assert read(displaced, "shared") == ["before", "meanwhile"]
+    change_disk(third, "true", "other")
+    displaced.wait_until_ready()
+    assert read(displaced, "second") == ["second"] * 3
+
+
+def test_a_disk_comes_back_while_all_brokers_start(displaced):
+    first, second, third = displaced.brokers.values()
+    wait_for((first.directory / "given-up").exists, "broker 1 has stored the list")
+    for broker in first, second:
+        broker.stop()
+    first.start()
+    change_disk(third, "other", "true")
+    third.wait_for_log("takes the directory back")
+    second.start()
+    displaced.wait_until_ready()
+    assert read(displaced, "first") == ["first"]
+
+
+def test_a_copy_of_a_disk_that_has_come_back_is_refused(displaced):
+    third = displaced.brokers[3]
+    shutil.copytree(displaced.directory / "true", displaced.directory / "copy")
+    change_disk(third, "other", "true")
+    displaced.wait_until_ready()
+    displaced.tool("produce", "first", "-v", "later")
+    change_disk(third, "true", "copy")
+    assert third.ended() == 3
+    change_disk(third, "copy", "true")
+    displaced.wait_until_ready()
+    assert read(displaced, "first") == ["first", "later"]
+
+
+def test_an_old_machine_does_not_take_the_id_from_its_running_successor(displaced):
+    old = Broker(displaced, 3)
+    old.directory, old.log_path, old.config_path = (displaced.directory / name for name in ("true", "old.log", "old.yaml"))
+    try:
+        old.start()
+        assert old.ended() == 3
+    finally:
+        old.kill()
+        stalls.WATCH.remove(old)
+    assert old.log_has("another data directory since") and displaced.brokers[3].is_ready()

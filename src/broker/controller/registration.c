@@ -78,6 +78,9 @@ static void responded(void *context, enum wire_error error, struct wire_cursor *
     if (response.error_code == WIRE_ERROR_STALE_BROKER_EPOCH) {
         broker_abandon_outdated(response.message);
     }
+    if (response.error_code == WIRE_ERROR_DUPLICATE_BROKER_REGISTRATION) {
+        broker_request_return(registration->shard->broker);
+    }
     if (response.error_code == WIRE_ERROR_POLICY_VIOLATION) {
         broker_give_up("the cluster admits no more brokers");
     }

@@ -3,7 +3,7 @@
  * given_up_directories.c -- see given_up_directories.h: the copy in the data directory.
  *
  * `given-up`: magic, format, number of entries, each with broker id and directory id, CRC-32C;
- * big-endian.
+ * big-endian.  In format 2 each entry ends with a byte that says whether the directory may return.
  *
  * Locality: shard 0, after the start.
  */
@@ -15,6 +15,7 @@
 #include "base/trace.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"
+#include "cluster/feature.h"
 #include "io/file.h"
 #include "wire/cursor.h"
 #include "wire/writer.h"
@@ -26,8 +27,9 @@
 #define LOOK_NS 1000000000ull
 #define FILE_NAME "given-up"
 #define MAGIC 0x464c4755u /* "FLGU" */
-#define FORMAT 1
-#define ENTRY_BYTES (sizeof(uint32_t) + 16)
+#define FORMAT_FIRST 1
+#define FORMAT 2 /* written from CLUSTER_LEVEL_SAFE_DEFAULTS on */
+#define ENTRY_BYTES (sizeof(uint32_t) + 16 + 1)
 #define HEAD_BYTES (3 * sizeof(uint32_t))
 #define BYTES_MAX (HEAD_BYTES + CLUSTER_BROKERS_MAX * ENTRY_BYTES + sizeof(uint32_t))
 #define PATH_BYTES_MAX 4096
@@ -44,16 +46,19 @@ static bool decode(struct given_up_directories *given_up, const struct buf *cont
 {
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, content->data, content->length_bytes, NULL);
-    bool is_ours = wire_read_uint32(&cursor) == MAGIC && wire_read_uint32(&cursor) == FORMAT;
+    bool is_ours = wire_read_uint32(&cursor) == MAGIC;
+    uint32_t format = wire_read_uint32(&cursor);
     uint32_t count = wire_read_uint32(&cursor);
-    if (!is_ours || count > CLUSTER_BROKERS_MAX ||
-        content->length_bytes != HEAD_BYTES + count * ENTRY_BYTES + sizeof(uint32_t)) {
+    size_t entry_bytes = format == FORMAT ? ENTRY_BYTES : ENTRY_BYTES - 1;
+    if (!is_ours || (format != FORMAT_FIRST && format != FORMAT) || count > CLUSTER_BROKERS_MAX ||
+        content->length_bytes != HEAD_BYTES + count * entry_bytes + sizeof(uint32_t)) {
         return false;
     }
     given_up->entries = memory_allocate_zeroed((count + 1) * sizeof given_up->entries[0]);
     for (uint32_t i = 0; i < count; i++) {
         given_up->entries[i].broker_id = wire_read_uint32(&cursor);
         given_up->entries[i].directory_id = wire_read_uuid(&cursor);
+        given_up->entries[i].may_return = format == FORMAT && wire_read_bool(&cursor);
     }
     size_t covered = content->length_bytes - sizeof(uint32_t);
     given_up->count = wire_read_uint32(&cursor) == crc32c(0, content->data, covered) ? count : 0;
@@ -97,12 +102,19 @@ static struct buf *encode(const struct cluster_metadata *metadata)
     }
     wire_writer_init(&writer, HEAD_BYTES + count * ENTRY_BYTES + sizeof(uint32_t));
     wire_write_uint32(&writer, MAGIC);
-    wire_write_uint32(&writer, FORMAT);
+    bool has_returns =
+        cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_SAFE_DEFAULTS;
+    wire_write_uint32(&writer, has_returns ? FORMAT : FORMAT_FIRST);
     wire_write_uint32(&writer, count);
     position = 0;
     while (cluster_directory_next_given_up(metadata, &position, &broker_id, &directory_id)) {
         wire_write_uint32(&writer, broker_id);
         wire_write_uuid(&writer, &directory_id);
+        if (has_returns) {
+            struct cluster_directory directory = {.id = directory_id};
+            wire_write_bool(&writer, cluster_directory_judge(metadata, broker_id, &directory) ==
+                                         CLUSTER_DIRECTORY_DISPLACED);
+        }
     }
     wire_write_uint32(&writer, crc32c(0, writer.buf->data, wire_writer_length(&writer)));
     return wire_writer_take(&writer);

@@ -9,7 +9,7 @@
  * leader and cut off entries committed since.  So each broker keeps a copy of this part of the
  * metadata in its data directory, and starts with this copy.
  *
- * A directory is given up for good, so an old copy of the list is never wrong.
+ * A directory id is given up for good, so an old copy of the list refuses nobody wrongly.
  *
  * Locality: all shards read the list loaded at the start, which does not change; shard 0 owns the
  * rest.
@@ -31,6 +31,7 @@ struct given_up_directories {
     struct given_up_entry {
         uint32_t broker_id;
         struct uuid directory_id;
+        bool may_return;
     } * entries;
 };
 

@@ -20,7 +20,8 @@ enum cluster_directory_verdict given_up_directories_judge(const struct broker_sh
     for (uint32_t i = 0; i < given_up->count; i++) {
         if (given_up->entries[i].broker_id == broker_id &&
             uuid_equal(&given_up->entries[i].directory_id, &directory->id)) {
-            return CLUSTER_DIRECTORY_LOST;
+            return given_up->entries[i].may_return ? CLUSTER_DIRECTORY_DISPLACED
+                                                   : CLUSTER_DIRECTORY_LOST;
         }
     }
     return CLUSTER_DIRECTORY_CURRENT;

@@ -100,12 +100,32 @@ static void on_open(struct io_stream *stream)
     say_hello(dial);
 }
 
-/* STALE_BROKER_EPOCH ends this process; every other error ends only the connection. */
-static bool check_error(struct peer_dial *dial, const struct peer_hello_response *response)
+/* Ends this process when the other broker has heard of a later generation of its data directory. */
+static void check_own_generation(const struct peer_dial *dial, const struct peer_profile *profile)
+{
+    struct witness witness = {dial->broker_id, dial->directory_id};
+    uint64_t own = own_generation_for(&dial->shard->broker->own_generations, &witness);
+    if (profile->caller_generation > (int64_t)own) {
+        broker_abandon_outdated(
+            wire_string_from(cluster_directory_text(CLUSTER_DIRECTORY_OLD_COPY)));
+    }
+}
+
+/* The errors of cluster_directory_error() concern the whole broker.  Every other error ends only
+ * the connection. */
+static bool check_error(struct peer_dial *dial, const struct peer_hello_response *response,
+                        const struct peer_profile *profile)
 {
     enum wire_error error = (enum wire_error)response->error_code;
     if (error == WIRE_ERROR_STALE_BROKER_EPOCH) {
         broker_abandon_outdated(response->message);
+    }
+    if (error == WIRE_ERROR_DUPLICATE_BROKER_REGISTRATION) {
+        check_own_generation(dial,
+                             profile); /* only the disk itself may return, and no older copy */
+        broker_request_return(dial->shard->broker);
+        peer_dial_give_up(dial, "this broker returns with a new directory id", false);
+        return false;
     }
     if (error != WIRE_ERROR_NONE) {
         char reason[256];
@@ -203,13 +223,7 @@ static bool known_at_hello(const struct peer_dial *dial, uint64_t *number)
  * can tell. */
 static bool check_generations(struct peer_dial *dial, const struct peer_profile *profile)
 {
-    const struct broker_shard *shard = dial->shard;
-    struct witness witness = {dial->broker_id, dial->directory_id};
-    uint64_t own = own_generation_for(&shard->broker->own_generations, &witness);
-    if (profile->caller_generation > (int64_t)own) {
-        broker_abandon_outdated(
-            wire_string_from(cluster_directory_text(CLUSTER_DIRECTORY_OLD_COPY)));
-    }
+    check_own_generation(dial, profile);
     uint64_t known = 0;
     bool is_exact = known_at_hello(dial, &known);
     if (profile->generation < 0 || (uint64_t)profile->generation >= known) {
@@ -268,7 +282,7 @@ static bool check_hello_response(struct peer_dial *dial, struct wire_cursor *cur
     dial->incarnation = response.incarnation;
     dial->directory_id = response.directory_id;
     dial->shard_count = response.shard_count;
-    return check_error(dial, &response) && check_origin(dial, &profile) &&
+    return check_error(dial, &response, &profile) && check_origin(dial, &profile) &&
            check_directories(dial, &response) && check_generations(dial, &profile) &&
            take_profile(dial, &profile);
 }

@@ -163,8 +163,9 @@ static void log_lost(struct vote_watch *watch, const struct vote_census *census)
     if (census->lost > 1) {
         snprintf(others, sizeof others, " and %" PRIu32 " more partitions", census->lost - 1);
     }
-    trace_warn("The disk that this broker lost had the only replica of %s-%" PRIu32
-               "%s: the data is lost.  Delete these topics and create them again",
+    trace_warn("Another disk of this broker had the only replica of %s-%" PRIu32
+               "%s: start the broker with that disk; only if it is gone for good, delete these "
+               "topics and create them again",
                census->lost_topic, census->lost_partition, others);
 }
 

@@ -35,6 +35,20 @@ _Noreturn void broker_give_up(const char *reason)
     end_at_once(reason, EXIT_GIVEN_UP);
 }
 
+void broker_request_return(struct broker *broker)
+{
+    if (broker->has_joined) {
+        broker_give_up(cluster_directory_text(CLUSTER_DIRECTORY_REPLACED));
+    }
+    if (!atomic_exchange(&broker->is_returning, true)) {
+        trace_warn("This broker has run on another disk while data directory %s was away: it "
+                   "starts again and takes the directory back; keep the other disk if it holds the "
+                   "only replica of a newer partition",
+                   broker->config->data_directory);
+        broker_request_stop(broker);
+    }
+}
+
 _Noreturn void broker_abandon_outdated(struct wire_string message)
 {
     char reason[512];

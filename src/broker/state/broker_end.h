@@ -14,6 +14,12 @@ struct broker;
 /* Asks for a clean end: leadership transferred, groups stopped, connections closed. */
 void broker_request_stop(struct broker *broker);
 
+/* Asks for a clean end, after which broker_wait() tells the process to start the broker again.  The
+ * cluster has said that a new disk has displaced this data directory, which may return under a new
+ * id (CLUSTER_DIRECTORY_DISPLACED).  A broker that was displaced while it ran gives up instead,
+ * because another process has its id. */
+void broker_request_return(struct broker *broker);
+
 /* Ends the process at once with status 1, because its disk failed or its state is in doubt. Nothing
  * is acknowledged any more. */
 _Noreturn void broker_abandon(const char *reason);

@@ -87,8 +87,9 @@ struct broker {
     uint64_t fault_names; /* given to rules so far */
 
     struct shard_message stop; /* from broker_request_stop() to shard 0 */
-    bool has_joined;           /* shard 0's: the metadata contains this start, or did once */
-    bool is_raising_format;    /* shard 0's: the new format is being written */
+    _Atomic bool is_returning; /* the stop is for broker_request_return() */
+    _Atomic bool has_joined; /* shard 0 writes it: the metadata contains this start, or did once */
+    bool is_raising_format;  /* shard 0's: the new format is being written */
     /* Shard 0's: the progress of the shutdown. */
     _Atomic bool is_stopping; /* the admin port reads this too */
     uint32_t shards_awaited;  /* shards that have not finished the current step */

@@ -342,26 +342,26 @@ static void make_space(const char *data_directory)
     }
 }
 
-static bool prepare(struct data_directory *directory, const struct broker_config *config,
-                    char *error, size_t error_size)
+static bool prepare(struct data_directory *directory, bool holds_lock, char *error,
+                    size_t error_size)
 {
     char path[PATH_BYTES_MAX];
     int result = -ENAMETOOLONG;
-    if (path_of(path, config->data_directory, "lock")) {
+    if (path_of(path, directory->path, "lock")) {
         directory->alive_ms = last_alive_ms(path);
-        result = io_path_lock(path);
+        result = holds_lock ? 0 : io_path_lock(path);
     }
     if (result == -EWOULDBLOCK) {
         snprintf(error, error_size, "data directory %s is in use by another process",
-                 config->data_directory);
+                 directory->path);
         return false;
     }
     if (result != 0) {
-        snprintf(error, error_size, "cannot lock data directory %s: %s", config->data_directory,
+        snprintf(error, error_size, "cannot lock data directory %s: %s", directory->path,
                  strerror(-result));
         return false;
     }
-    make_space(config->data_directory);
+    make_space(directory->path);
     return true;
 }
 
@@ -434,6 +434,26 @@ static void assume_founders(struct data_directory *directory, const struct broke
     }
 }
 
+static struct commit_checkpoint_owner owner_of(const struct data_directory *directory)
+{
+    return (struct commit_checkpoint_owner){directory->cluster_id, directory->broker_id,
+                                            directory->id};
+}
+
+/* Keeps the beginning of the last id, as long as one of the two files knows it. */
+static struct commit_checkpoint_owner take_new_id(struct data_directory *directory,
+                                                  const struct identity_files *files,
+                                                  const struct uuid *fresh_id)
+{
+    const struct uuid *last_id = files->checkpoint == 0 ? &files->owner.directory_id
+                                 : files->meta == 0     ? &directory->id
+                                                        : fresh_id;
+    directory->id = cluster_directory_renewed_id(last_id, fresh_id);
+    directory->first_founded_group_id = DATA_DIRECTORY_NO_LIMIT;
+    directory->start_count = 0;
+    return owner_of(directory);
+}
+
 /* Gives a new or doubtful directory its id, and every directory its checkpoint.  The doubt is
  * durable before `meta` is written, so after a crash the next start comes to the same result. */
 static int identity_settle(struct data_directory *directory, const struct identity_files *files,
@@ -443,13 +463,8 @@ static int identity_settle(struct data_directory *directory, const struct identi
     if (doubt == NULL && files->checkpoint == 0) {
         return 0;
     }
-    if (doubt != NULL) {
-        directory->id = *fresh_id;
-        directory->first_founded_group_id = DATA_DIRECTORY_NO_LIMIT;
-        directory->start_count = 0;
-    }
-    struct commit_checkpoint_owner owner = {directory->cluster_id, directory->broker_id,
-                                            directory->id};
+    struct commit_checkpoint_owner owner =
+        doubt != NULL ? take_new_id(directory, files, fresh_id) : owner_of(directory);
     int64_t replicas = commit_checkpoint_create(directory->path, &owner, doubt != NULL);
     directory->is_renewed = replicas > 0;
     if (directory->is_renewed) {
@@ -461,9 +476,20 @@ static int identity_settle(struct data_directory *directory, const struct identi
     return replicas < 0 ? (int)replicas : 0;
 }
 
-bool data_directory_open(struct data_directory *directory, const struct broker_config *config,
-                         const struct uuid *fresh_id, const struct uuid *start_id, char *error,
-                         size_t error_size)
+/* The checkpoint of a displaced directory is true, and still witnesses how far the replicas had
+ * come.  It is durable before `meta`, as in identity_settle(). */
+static int identity_renew(struct data_directory *directory, const struct identity_files *files,
+                          const struct uuid *fresh_id)
+{
+    struct commit_checkpoint_owner owner = take_new_id(directory, files, fresh_id);
+    int64_t replicas = commit_checkpoint_renew(directory->path, &owner);
+    directory->is_renewed = replicas > 0;
+    return replicas < 0 ? (int)replicas : 0;
+}
+
+static bool open_directory(struct data_directory *directory, const struct broker_config *config,
+                           bool takes_back, const struct uuid *fresh_id,
+                           const struct uuid *start_id, char *error, size_t error_size)
 {
     struct identity_files files;
     *directory = (struct data_directory){
@@ -472,12 +498,13 @@ bool data_directory_open(struct data_directory *directory, const struct broker_c
         .cluster_id = data_directory_cluster_id(config->cluster_name),
         .broker_id = config->broker_id,
     };
-    if (!prepare(directory, config, error, error_size) ||
+    if (!prepare(directory, takes_back, error, error_size) ||
         !identity_read(directory, &files, config, error, error_size)) {
         return false;
     }
     directory->is_loss_accepted = files.meta == -ENOENT;
-    int result = identity_settle(directory, &files, fresh_id);
+    int result = takes_back ? identity_renew(directory, &files, fresh_id)
+                            : identity_settle(directory, &files, fresh_id);
     if (directory->is_renewed && directory->founder_count == 0 && !names_one_other(config)) {
         assume_founders(directory, config);
     }
@@ -488,6 +515,20 @@ bool data_directory_open(struct data_directory *directory, const struct broker_c
                  strerror(-result));
     }
     return result == 0;
+}
+
+bool data_directory_open(struct data_directory *directory, const struct broker_config *config,
+                         const struct uuid *fresh_id, const struct uuid *start_id, char *error,
+                         size_t error_size)
+{
+    return open_directory(directory, config, false, fresh_id, start_id, error, error_size);
+}
+
+bool data_directory_take_back(struct data_directory *directory, const struct broker_config *config,
+                              const struct uuid *fresh_id, const struct uuid *start_id, char *error,
+                              size_t error_size)
+{
+    return open_directory(directory, config, true, fresh_id, start_id, error, error_size);
 }
 
 int data_directory_set_founders(struct data_directory *directory,

@@ -104,6 +104,12 @@ bool data_directory_open(struct data_directory *directory, const struct broker_c
                          const struct uuid *fresh_id, const struct uuid *start_id, char *error,
                          size_t error_size);
 
+/* Opens the directory a second time in the process that has locked it, after the cluster has called
+ * it displaced.  The directory gets a new id, and its replicas are in doubt. */
+bool data_directory_take_back(struct data_directory *directory, const struct broker_config *config,
+                              const struct uuid *fresh_id, const struct uuid *start_id, char *error,
+                              size_t error_size);
+
 /* Judges `meta` as data_directory_open() does, but neither locks nor writes.  Returns true also
  * when there is no such file. */
 bool data_directory_check(const struct broker_config *config, char *error, size_t error_size);

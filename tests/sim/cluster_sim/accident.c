@@ -317,6 +317,11 @@ static bool is_in_doubt(struct cluster_sim *sim, uint32_t host)
     return entry != NULL && entry->is_in_doubt;
 }
 
+void accident_allow_doubt(struct accident *accident, uint32_t host)
+{
+    accident->was_hit[host] = true;
+}
+
 void accident_check_alarms(struct accident *accident, uint32_t injured)
 {
     struct cluster_sim *sim = accident->sim;

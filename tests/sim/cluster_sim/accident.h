@@ -39,5 +39,7 @@ uint64_t accident_find_damaged_group(struct cluster_sim *sim, uint32_t host);
 /* Checks the rule false-alarm: no broker but the injured one (0: none) finds a replica damaged, and
  * none doubts its replicas without an accident. */
 void accident_check_alarms(struct accident *accident, uint32_t injured);
+/* Lets the host doubt its replicas from now on, for another reason than an accident. */
+void accident_allow_doubt(struct accident *accident, uint32_t host);
 
 #endif

@@ -14,6 +14,7 @@
 #include "broker/state/broker_process.h"
 #include "cluster_sim/accident.h"
 #include "cluster_sim/cluster_sim.h"
+#include "cluster_sim/missing_mount.h"
 #include "cluster_sim/rest.h"
 #include "cluster_sim/segment_damage.h"
 #include "cluster_sim/signals.h"
@@ -53,6 +54,7 @@ struct atlas {
     uint32_t copied;            /* the host of that copy */
     struct cluster_directory copied_directory;
     struct own_generations copied_generations;
+    struct missing_mount mount;
     struct accident *accident;
     bool has_accident; /* it is still to come, or its wrong bytes are still there */
     bool is_old;       /* the injured host runs on its old copy and has not been refused yet */
@@ -280,13 +282,18 @@ static void fault_full_disk(struct atlas *atlas)
     relieve_later(atlas, host, 0, draw_span_ns(atlas), make_room);
 }
 
+static bool has_disk_away(const struct atlas *atlas)
+{
+    return atlas->swapped[0] != 0 || atlas->mount.host != 0;
+}
+
 /* Returns whether the host may lose durable state now.  A leaving broker first moves its replicas
  * to others, and cannot do so without them. */
 static bool may_injure(const struct atlas *atlas, uint32_t host)
 {
     const struct cluster_sim *sim = atlas->sim;
     bool leaves = sim->crew != NULL && !sim_crew_is_idle(sim->crew);
-    return atlas->injured == 0 && atlas->swapped[0] == 0 && swarm_bears_a_loss(&sim->swarm) &&
+    return atlas->injured == 0 && !has_disk_away(atlas) && swarm_bears_a_loss(&sim->swarm) &&
            !sim->is_out[host] && !leaves;
 }
 
@@ -327,7 +334,7 @@ static void fault_swap(struct atlas *atlas)
     uint32_t one = draw_host(atlas);
     uint32_t other = draw_host(atlas);
     uint64_t span_ns = draw_span_ns(atlas);
-    if (one == other || atlas->injured != 0 || atlas->swapped[0] != 0) {
+    if (one == other || atlas->injured != 0 || has_disk_away(atlas)) {
         return;
     }
     excuse(atlas, one);
@@ -346,6 +353,23 @@ static void check_swapped(struct atlas *atlas)
                            "foreign-directory: broker %u runs with the data directory of broker %u",
                            atlas->swapped[i], atlas->swapped[1 - i]);
         }
+    }
+}
+
+/* A start with --init loses the disk for a while, and its return needs the newest feature level. */
+static void fault_unmounted(struct atlas *atlas)
+{
+    uint32_t host = draw_host(atlas);
+    if (atlas->injured != 0 || has_disk_away(atlas) || !missing_mount_may_begin(atlas->sim, host)) {
+        return;
+    }
+    bool inits =
+        draw(atlas, 3) != 0 && may_injure(atlas, host) && !atlas->sim->swarm.has[SWARM_LEVEL_1];
+    missing_mount_begin(&atlas->mount, atlas->sim, host, inits, 3 * draw_span_ns(atlas));
+    if (inits) {
+        atlas->injured = host;
+        atlas->is_wiped = true;
+        accident_allow_doubt(atlas->accident, host);
     }
 }
 
@@ -473,7 +497,7 @@ static void fault_sync_error(struct atlas *atlas)
 static void fault_wipe(struct atlas *atlas)
 {
     uint32_t voters = atlas->sim->swarm.controllers;
-    if (atlas->injured != 0 || atlas->swapped[0] != 0 || voters == atlas->sim->swarm.brokers) {
+    if (atlas->injured != 0 || has_disk_away(atlas) || voters == atlas->sim->swarm.brokers) {
         return;
     }
     uint32_t host = voters + 1 + draw(atlas, atlas->sim->swarm.brokers - voters);
@@ -547,7 +571,7 @@ static void replace_next(struct atlas *atlas)
     uint32_t host = atlas->replaced % atlas->sim->swarm.brokers + 1;
     bool is_ours = atlas->injured == 0 || (atlas->is_wiped && atlas->injured == atlas->replaced &&
                                            !accident_is_on(atlas->accident));
-    if (!is_ours || atlas->swapped[0] != 0 || !is_told_to_go_on(atlas, host)) {
+    if (!is_ours || has_disk_away(atlas) || !is_told_to_go_on(atlas, host)) {
         return;
     }
     sim_world_trace(atlas->sim->world, "all seems well: the disk of host %u is replaced", host);
@@ -674,7 +698,7 @@ static void watch_old_copy(struct atlas *atlas)
 static void fault_accident(struct atlas *atlas)
 {
     uint32_t host = draw_host(atlas);
-    if (draw(atlas, 3) == 0 && atlas->swapped[0] == 0) {
+    if (draw(atlas, 3) == 0 && !has_disk_away(atlas)) {
         for (uint32_t i = 1; i <= atlas->sim->swarm.brokers; i++) {
             accident_take_copy(atlas->accident, i);
         }
@@ -765,6 +789,7 @@ static const fault_act fault_acts[SWARM_FAULT_KINDS] = {
     [SWARM_CLOCK_AHEAD] = fault_clock_ahead,
     [SWARM_REPLACE] = fault_replace,
     [SWARM_ACCIDENT] = fault_accident,
+    [SWARM_UNMOUNTED] = fault_unmounted,
 };
 
 static void strike(void *context);
@@ -908,7 +933,8 @@ void atlas_calm(struct atlas *atlas)
 bool atlas_excuses(const struct atlas *atlas, uint32_t host)
 {
     return sim_world_now_ns(atlas->sim->world) < atlas->excused_until_ns[host] ||
-           accident_excuses(atlas->accident, host);
+           accident_excuses(atlas->accident, host) ||
+           missing_mount_excuses(&atlas->mount, atlas->sim, host);
 }
 
 bool atlas_has_injured(const struct atlas *atlas)
@@ -926,9 +952,18 @@ bool atlas_has_wiped(const struct atlas *atlas)
     return atlas->injured != 0 && atlas->is_wiped;
 }
 
+static void watch_mount(struct atlas *atlas)
+{
+    missing_mount_watch(&atlas->mount, atlas->sim, !atlas->is_on);
+}
+
 void atlas_watch(struct atlas *atlas)
 {
     check_swapped(atlas);
+    if (atlas->mount.host != 0) {
+        check_raft_fault(atlas->sim->raft, watch_mount, atlas);
+        return;
+    }
     if (atlas->is_old) {
         watch_old_copy(atlas);
         return;

@@ -4,7 +4,7 @@ cluster_sim_include = include_directories('..')
 broker_sim = executable('broker_sim',
   'admin.c', 'atlas.c', 'broker_sim.c', 'check_compacted.c', 'check_configs.c', 'check_groups.c', 'check_places.c', 'check_raft.c', 'check_reads.c', 'check_replicas.c',
   'check_sends.c', 'check_state.c', 'check_topics.c', 'client.c', 'client_metadata.c', 'consumer.c', 'crew.c', 'crowd.c', 'curator.c', 'cluster_sim.c',
-  'history.c', 'keeper.c', 'member.c', 'member_calls.c', 'mover.c', 'producer.c', 'replica_files.c', 'rest.c', 'signals.c', 'swarm.c', 'upgrader.c',
+  'history.c', 'keeper.c', 'member.c', 'member_calls.c', 'missing_mount.c', 'mover.c', 'producer.c', 'replica_files.c', 'rest.c', 'signals.c', 'swarm.c', 'upgrader.c',
   'pipeline/actor.c', 'pipeline/auditor.c', 'pipeline/courier.c', 'pipeline/founder.c',
   'expiry.c', 'overload.c', 'pipeline/epochs.c', 'pipeline/scratch.c',
   'pipeline/ledger.c', 'pipeline/pipeline.c', 'pipeline/reading.c', 'pipeline/subscriber.c',

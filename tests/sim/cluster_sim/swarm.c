@@ -186,6 +186,8 @@ static void draw_accidents(struct swarm *swarm, uint64_t seed)
     prng_init(&prng, seed ^ 0x66696c6573ull);
     swarm->has[SWARM_ACCIDENT] =
         seed >= SWARM_ACCIDENT_FIRST_SEED && chance(&prng, fault_rows[SWARM_ACCIDENT].percent);
+    swarm->has[SWARM_UNMOUNTED] =
+        seed >= SWARM_ACCIDENT_FIRST_SEED && chance(&prng, fault_rows[SWARM_UNMOUNTED].percent);
 }
 
 /* Six of eight seeds have every feature and one draws each.  The eighth adds none, because they
@@ -247,6 +249,7 @@ static void settle_joins(struct swarm *swarm)
     swarm->has[SWARM_SWAP] = false;
     swarm->has[SWARM_OLD_COPY] = false;
     swarm->has[SWARM_ACCIDENT] = false;
+    swarm->has[SWARM_UNMOUNTED] = false;
 }
 
 #define VOTE_ELECTIONS_MAX 8

@@ -89,6 +89,7 @@
     X(SWARM_RECYCLE, "recycle",                                                                    \
       0) /* most writes count as large, and overwrite deleted segments */                          \
     X(SWARM_CRASH_LOOP, "crashloop", 0) /* a broker ends again and again, then loses power */      \
+    X(SWARM_UNMOUNTED, "unmounted", 40) /* a broker starts before its disk is mounted */           \
     X(SWARM_SWEEP, "sweep", 0)          /* one broker, and a power cut at the seed's operation */
 /* First of the kinds that were added later.  Half of all seeds have none of the first group, half
  * none of the second, and half none of the newest; those seeds keep their old worlds.  haste is

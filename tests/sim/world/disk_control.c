@@ -99,6 +99,23 @@ void sim_host_swap_disks(struct sim_host *one, struct sim_host *other)
     other->disk = disk;
 }
 
+void sim_host_unmount(struct sim_host *host)
+{
+    require(host->process == NULL && host->unmounted_disk == NULL);
+    host->unmounted_disk = host->disk;
+    host->disk = disk_new();
+    disk_set_capacity(host->disk, disk_capacity(host->unmounted_disk));
+}
+
+void sim_host_mount(struct sim_host *host)
+{
+    require(host->process == NULL && host->unmounted_disk != NULL);
+    disk_set_capacity(host->unmounted_disk, disk_capacity(host->disk));
+    disk_free(host->disk);
+    host->disk = host->unmounted_disk;
+    host->unmounted_disk = NULL;
+}
+
 struct sim_disk_copy *sim_disk_copy(const struct sim_host *host)
 {
     struct sim_disk_copy *copy = own_allocate(sizeof *copy);

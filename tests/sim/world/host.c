@@ -59,6 +59,9 @@ void host_free(struct sim_host *host)
     }
     lines_free(&host->log);
     disk_free(host->disk);
+    if (host->unmounted_disk != NULL) {
+        disk_free(host->unmounted_disk);
+    }
     host->world->hosts[host->number] = NULL;
     own_free(host);
 }

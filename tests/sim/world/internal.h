@@ -92,7 +92,8 @@ struct sim_host {
     uint32_t network_base; /* added to the number in every address that the host dials */
     enum sim_host_state state;
     bool is_paused;
-    bool lacks_init; /* a start does not prepare an empty data directory */
+    struct sim_disk *unmounted_disk; /* NULL: none */
+    bool lacks_init;                 /* a start does not prepare an empty data directory */
     struct sim_process *process;
     struct io_loop *client_loop;
     enum sim_end end;

@@ -20,6 +20,26 @@
 #include <stdlib.h>
 #include <string.h>
 
+static enum broker_end run_broker(struct sim_process *process,
+                                  struct broker *(*start)(const struct broker_config *config,
+                                                          char *error, size_t error_size))
+{
+    char error[512] = "";
+    struct broker *broker = start(process->config, error, sizeof error);
+    if (broker == NULL) {
+        process_end_here(SIM_END_REFUSED, error);
+    }
+    process->broker = broker;
+    process->host->state = SIM_HOST_RUNNING;
+    if (process->is_stop_wanted) {
+        process_ask_to_stop(process);
+    }
+    enum broker_end end = broker_wait(broker);
+    process->broker = NULL;
+    broker_free(broker);
+    return end;
+}
+
 static void process_main(void *context)
 {
     struct sim_process *process = context;
@@ -29,20 +49,12 @@ static void process_main(void *context)
                                                sizeof error) == FIRST_START_FAILED) {
         process_end_here(SIM_END_REFUSED, error);
     }
-    struct broker *broker = broker_start(process->config, error, sizeof error);
-    if (broker == NULL) {
-        process_end_here(SIM_END_REFUSED, error);
-    }
-    process->broker = broker;
-    host->state = SIM_HOST_RUNNING;
-    if (process->is_stop_wanted) {
-        process_ask_to_stop(process);
-    }
-    int status = broker_wait(broker);
-    process->broker = NULL;
-    broker_free(broker);
-    if (status != 0) {
-        process_end_here(SIM_END_ABANDONED, process->last_error);
+    enum broker_end end = run_broker(process, broker_start);
+    while (end == BROKER_END_RETURNING && !process->is_stop_wanted) {
+        sim_world_trace(host->world, "broker %u takes its data directory back", host->number);
+        host->state = SIM_HOST_STARTING;
+        host->starts++;
+        end = run_broker(process, broker_return);
     }
     process_end_here(SIM_END_CLEAN, "");
 }

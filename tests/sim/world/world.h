@@ -293,9 +293,13 @@ bool sim_disk_rot(struct sim_host *host, const char *part, struct prng *prng, ch
                   size_t path_size, uint64_t *position);
 /* Sets a byte of an existing file that is long enough, both the visible and the durable one. */
 void sim_disk_set_byte(struct sim_host *host, const char *path, uint64_t position, uint8_t byte);
-/* The caller has ended the process before the next four functions. */
+/* The caller has ended the process before the next six functions. */
 void sim_host_wipe(struct sim_host *host); /* a new, empty disk */
 void sim_host_swap_disks(struct sim_host *one, struct sim_host *other);
+/* Hides the disk behind an empty mount point, and brings it back.  The mount drops what was written
+ * to the mount point. */
+void sim_host_unmount(struct sim_host *host);
+void sim_host_mount(struct sim_host *host);
 /* A copy of a whole disk, to restore later like a backup. */
 struct sim_disk_copy;
 struct sim_disk_copy *sim_disk_copy(const struct sim_host *host);

@@ -107,7 +107,7 @@ static struct broker *start(struct fixture *fixture)
 static void stop(struct broker *broker)
 {
     broker_request_stop(broker);
-    assert_int_equal(broker_wait(broker), 0);
+    assert_int_equal(broker_wait(broker), BROKER_END_STOPPED);
     broker_free(broker);
 }
 

@@ -58,6 +58,12 @@ int clock_gettime(clockid_t clock, struct timespec *now)
 
 /* ---- The rest of the broker ---- */
 
+void broker_request_return(struct broker *broker)
+{
+    (void)broker;
+    fail_msg("the broker takes its data directory back");
+}
+
 _Noreturn void broker_abandon_outdated(struct wire_string message)
 {
     fail_msg("the broker gives up: %.*s", (int)message.length, message.data);

@@ -6,6 +6,7 @@
  */
 #include "cluster_fixture.h"
 
+#include "cluster/feature.h"
 #include "cluster/record.h"
 #include "wire/broker_registered.h"
 
@@ -151,6 +152,65 @@ static void test_a_lost_directory_is_refused_until_another_one_comes(void **stat
     assert_int_equal(fixture_apply(metadata, &late).error, WIRE_ERROR_INVALID_REQUEST);
     assert_int_equal(judge(metadata, &second), CLUSTER_DIRECTORY_CURRENT);
     cluster_metadata_free(metadata);
+}
+
+/* Returns a cluster in which the disk `second` has displaced the disk `first` of broker 3. */
+static struct cluster_metadata *displace(struct cluster_broker *first,
+                                         struct cluster_broker *second)
+{
+    struct cluster_metadata *metadata = fixture_cluster(2, NULL);
+    struct wire_writer record;
+    int16_t levels[CLUSTER_FEATURES] = {[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_SAFE_DEFAULTS};
+    wire_writer_init(&record, 64);
+    assert_true(cluster_features_write_raise(metadata, levels, &record));
+    assert_int_equal(fixture_apply(metadata, &record).error, WIRE_ERROR_NONE);
+    *first = start(3, 1, 1, 1);
+    *second = start(3, 2, 1, 1);
+    second->directory.id = uuid_from_random(2, 2);
+    assert_int_equal(enter(metadata, first), WIRE_ERROR_NONE);
+    assert_int_equal(enter(metadata, second), WIRE_ERROR_NONE);
+    go_through_snapshot(&metadata);
+    assert_int_equal(judge(metadata, first), CLUSTER_DIRECTORY_DISPLACED);
+    return metadata;
+}
+
+static void test_a_displaced_disk_returns_once_under_a_new_id(void **state)
+{
+    (void)state;
+    struct cluster_broker first;
+    struct cluster_broker second;
+    struct cluster_metadata *metadata = displace(&first, &second);
+    assert_int_equal(enter(metadata, &first), WIRE_ERROR_DUPLICATE_BROKER_REGISTRATION);
+    struct cluster_broker renewed = first;
+    struct uuid fresh_id = uuid_from_random(3, 3);
+    renewed.directory.id = cluster_directory_renewed_id(&first.directory.id, &fresh_id);
+    assert_int_equal(enter(metadata, &renewed), WIRE_ERROR_NONE);
+    go_through_snapshot(&metadata);
+    assert_int_equal(judge(metadata, &first), CLUSTER_DIRECTORY_REPLACED);
+    assert_int_equal(judge(metadata, &second), CLUSTER_DIRECTORY_DISPLACED);
+    cluster_metadata_free(metadata);
+}
+
+static void test_no_disk_returns_after_a_recovery_or_after_its_broker_has_left(void **state)
+{
+    (void)state;
+    for (int leaves = 0; leaves < 2; leaves++) {
+        struct cluster_broker first;
+        struct cluster_broker second;
+        struct cluster_metadata *metadata = displace(&first, &second);
+        struct cluster_broker next = start(leaves ? 3 : 4, 3, 1, 1);
+        next.directory.id = uuid_from_random(3, 3);
+        if (leaves) {
+            leave(metadata, 3);
+        }
+        assert_int_equal(enter(metadata, &next), WIRE_ERROR_NONE);
+        if (!leaves) {
+            struct wire_writer loss = plan_loss(metadata, 4);
+            assert_int_equal(fixture_apply(metadata, &loss).error, WIRE_ERROR_NONE);
+        }
+        assert_int_equal(judge(metadata, &first), CLUSTER_DIRECTORY_REPLACED);
+        cluster_metadata_free(metadata);
+    }
 }
 
 /* Another copy of the directory, in which the starts up to shared are the same. */
@@ -322,6 +382,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_who_left_stays_away),
+        cmocka_unit_test(test_a_displaced_disk_returns_once_under_a_new_id),
+        cmocka_unit_test(test_no_disk_returns_after_a_recovery_or_after_its_broker_has_left),
         cmocka_unit_test(test_another_directory_takes_its_place),
         cmocka_unit_test(test_a_lost_directory_is_refused_until_another_one_comes),
         cmocka_unit_test(test_an_older_copy_lacks_the_last_start),

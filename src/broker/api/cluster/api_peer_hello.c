@@ -16,6 +16,7 @@
 #include "broker/peer/given_up_directories.h"
 #include "broker/peer/peer_guard.h"
 #include "broker/peer/peer_link.h"
+#include "broker/peer/peer_presence.h"
 #include "broker/state/broker_process.h"
 #include "wire/peer_hello.h"
 
@@ -99,6 +100,19 @@ static bool admit_build(struct request *request, const struct peer_hello_request
     return false;
 }
 
+/* A displaced directory may not return while its successor runs, as on a new machine that has got
+ * the broker's id.  The two processes would take the id from each other at every restart. */
+static enum cluster_directory_verdict judge_directory(const struct broker_shard *shard,
+                                                      uint32_t broker_id,
+                                                      const struct cluster_directory *directory)
+{
+    enum cluster_directory_verdict verdict =
+        given_up_directories_judge(shard, broker_id, directory);
+    bool has_successor = verdict == CLUSTER_DIRECTORY_DISPLACED && shard->presence != NULL &&
+                         peer_presence_is_live(shard->presence, broker_id, io_now_ns(shard->loop));
+    return has_successor ? CLUSTER_DIRECTORY_REPLACED : verdict;
+}
+
 void api_peer_hello(struct request *request, struct peer_hello_request *hello)
 {
     struct cluster_directory directory;
@@ -126,7 +140,7 @@ void api_peer_hello(struct request *request, struct peer_hello_request *hello)
         return;
     }
     enum cluster_directory_verdict directory_verdict =
-        given_up_directories_judge(request->shard, hello->broker_id, &directory);
+        judge_directory(request->shard, hello->broker_id, &directory);
     if (directory_verdict != CLUSTER_DIRECTORY_CURRENT) {
         listener_report_unauthorized(request->shard, io_stream_peer_address(stream),
                                      "its data directory is out of date", "");

@@ -112,9 +112,8 @@ static void plan_step(struct metadata_write *write, uint32_t item, struct metada
         return;
     }
     if (body->is_returning && cluster_broker_find(shard->metadata, body->broker_id) == NULL) {
-        plan_refuse(&plan->problem, WIRE_ERROR_BROKER_ID_NOT_REGISTERED,
-                    "this broker was removed from the cluster; to add it again, start it with an "
-                    "empty data directory");
+        plan_refuse(&plan->problem, WIRE_ERROR_BROKER_ID_NOT_REGISTERED, "%s",
+                    cluster_directory_text(CLUSTER_DIRECTORY_LEFT));
         return;
     }
     if (feature_levels_are_open(shard, &registration->broker)) {
