@@ -150,6 +150,7 @@ static void plan_group(const struct request *request, const struct resource *res
         .alteration_count = resource->count,
         .replaces = replaces,
         .bounds = group_bounds_of(shard->config),
+        .wall_ms = io_wall_ms(shard->loop),
     };
     cluster_plan_alter_group_config(shard->metadata, &change, &plan->record, &plan->problem);
 }
