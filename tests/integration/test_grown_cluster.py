@@ -6,7 +6,6 @@ from cluster import wait_for
 from release_build import BEFORE
 from test_upgrade import broker_of
 
-SECOND_CLUSTER = "has founded a second cluster"
 FOREIGN = "was founded separately"
 CHOSEN = {"founding_cluster_id": "MkU3OEVBNTcwNTJENDM2Qg"}
 CONFIGS = {"random id": {}, "chosen id": CHOSEN, "no founding id": CHOSEN | {"founding_level": 13}}
@@ -60,22 +59,19 @@ def check_refusal_at_start(broker):
 def test_a_second_cluster_does_not_merge_with_the_first(make_cluster, config):
     cluster = grow(found(make_cluster(tls=False, **config)))
     first, *others = cluster.brokers.values()
-    for broker in others:
-        broker.pause()
     first.replace_disk()
     wait_for(first.is_ready, "the second cluster")
     cluster.tool("topic", "create", "orders", "-r", 1, "-b", first.kafka)
     cluster.tool("produce", "orders", "-v", "new", "-b", first.kafka)
     for broker in others:
-        broker.kill()
-        broker.start()
-    assert first.ended() == 3
-    assert first.log_has(SECOND_CLUSTER)
+        broker.wait_for_log(FOREIGN)
+    assert cluster.tool("consume", "orders", "--exit", "-b", first.kafka).stdout == "new\n"
 
+    first.stop()
     name_controllers(cluster, 1, 2, 3)
-    first.start()
-    assert first.ended() == 3
+    check_refusal_at_start(first)
     if "founding_level" not in config:
+        first.stop()
         cluster.extra.pop("founding_cluster_id", None)
         (first.directory / "meta").unlink()
         check_refusal_at_start(first)
@@ -99,7 +95,7 @@ def test_a_broker_that_has_joined_a_second_cluster_stays_out_after_a_restart(mak
     check_refusal_at_start(third)
 
 
-def test_a_stray_broker_neither_joins_nor_ends_a_cluster_of_one(make_cluster):
+def test_a_stray_broker_does_not_join_a_cluster_of_one(make_cluster):
     cluster = make_cluster(size=2, tls=False)
     first, stray = cluster.brokers.values()
     name_controllers(cluster, 2)
@@ -108,25 +104,10 @@ def test_a_stray_broker_neither_joins_nor_ends_a_cluster_of_one(make_cluster):
     stray.stop()
     found(cluster)
     stray.start()
+    stray.wait_for_log(FOREIGN)
     for broker in first, stray:
-        broker.wait_for_log(FOREIGN)
         wait_for(broker.is_ready, "each cluster serves")
         assert len(broker.status("/v1/cluster")["brokers"]) == 1
-
-
-def test_a_forgotten_broker_ends_no_founder_of_a_rebuilt_cluster(make_cluster):
-    cluster = make_cluster(size=4, tls=False)
-    name_controllers(cluster, 1, 2, 3)
-    *founders, forgotten = cluster.start().brokers.values()
-    for _ in range(8):
-        for broker in founders:
-            broker.kill()
-        for broker in founders:
-            broker.replace_disk()
-        for broker in founders:
-            wait_for(broker.is_ready, "the new cluster")
-    forgotten.wait_for_log(FOREIGN)
-    assert len(founders[0].status("/v1/cluster")["brokers"]) == 3
 
 
 @with_every_id

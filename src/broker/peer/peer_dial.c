@@ -138,12 +138,10 @@ static bool check_error(struct peer_dial *dial, const struct peer_hello_response
     return true;
 }
 
-/* Returns false when the other broker is, or may become, part of another cluster.  Ends this
- * process when it is a cluster of one in the place of a member of that cluster. */
+/* Returns false when the other broker is, or may become, part of another cluster. */
 static bool check_origin(struct peer_dial *dial, const struct peer_profile *profile)
 {
-    const struct broker_shard *shard = dial->shard;
-    struct peer_origin own = peer_origin_own(shard);
+    struct peer_origin own = peer_origin_own(dial->shard);
     dial->origin_verdict = peer_origin_compare(&own, &profile->origin);
     if (dial->origin_verdict == PEER_ORIGIN_UNDECIDED && !dial->asks_for_founders) {
         peer_dial_give_up(dial, "one of the two brokers does not know its cluster yet", false);
@@ -151,13 +149,6 @@ static bool check_origin(struct peer_dial *dial, const struct peer_profile *prof
     }
     if (dial->origin_verdict != PEER_ORIGIN_FOREIGN) {
         return true;
-    }
-    bool is_sole_founder = shard->broker->is_founder && shard->broker->directory.founder_count == 1;
-    if (profile->knows_caller && is_sole_founder && shard->metadata_is_loaded &&
-        cluster_broker_count(shard->metadata) == 1) {
-        broker_abandon_outdated(wire_string_from(
-            "this broker has founded a second cluster with the same name: to return to the first, "
-            "name its other brokers in controllers, and start with an empty data directory"));
     }
     fail(dial, "its cluster has the same name, but was founded separately");
     return false;

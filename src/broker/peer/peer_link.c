@@ -542,11 +542,6 @@ void peer_links_introduce(struct peer_links *links, uint32_t broker_id, struct w
     link->introduced_host[host.length] = '\0';
     link->introduced_port = port;
     ensure_link(links, broker_id);
-    /* A cluster of one calls a stranger back once, which may reveal the broker's real cluster. */
-    if (cluster_broker_count(links->shard->metadata) == 1 && link->dial.state == PEER_DIAL_CLOSED &&
-        !io_timer_is_running(&link->retry)) {
-        peer_dial_open(&link->dial, broker_id, link->introduced_host, port, CONNECT_MS);
-    }
 }
 
 void peer_links_spoken_to(struct peer_links *links, uint32_t broker_id)

@@ -3,8 +3,8 @@
  * peer_origin.h -- tells apart clusters that have the same name, but were founded separately.
  *
  * Their logs have equal terms and indexes with different entries, which Raft would take for one
- * history.  A broker founds such a second cluster when it has lost its disk, and its controllers
- * name no other broker (docs/internals/design/identity.md).
+ * history.  A broker founds such a second cluster when it gets a new disk and --init, and its
+ * controllers name no other broker (docs/internals/design/identity.md).
  *
  * Locality: any shard.
  */

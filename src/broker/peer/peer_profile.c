@@ -92,7 +92,6 @@ void peer_profile_write(const struct peer_profile *profile, struct wire_writer *
         .founder_directory = profile->origin.founder_directory_id,
         .founding_id = profile->origin.founding_id,
         .is_id_chosen = profile->origin.is_id_chosen,
-        .knows_caller = profile->knows_caller,
         .is_sole_controller = profile->is_sole_controller,
     };
     broker_profile_record_encode(&message, BROKER_PROFILE_VERSION_MAX, writer);
@@ -141,7 +140,6 @@ bool peer_profile_read(struct peer_profile *profile, struct wire_cursor *cursor)
         .caller_generation = message.caller_generation,
         .origin = {(enum peer_founding)message.founding, message.founder_directory,
                    message.founding_id, message.is_id_chosen},
-        .knows_caller = message.knows_caller,
         .is_sole_controller = message.is_sole_controller,
         .request_count = (uint32_t)message.requests_count,
     };

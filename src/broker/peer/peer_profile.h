@@ -49,7 +49,6 @@ struct peer_profile {
     int64_t generation;
     int64_t caller_generation;
     struct peer_origin origin;
-    bool knows_caller;       /* its cluster has a broker with the caller's id */
     bool is_sole_controller; /* its controllers name no other broker */
     uint32_t request_count;
     struct peer_request_versions requests[PEER_PROFILE_REQUESTS_MAX];

@@ -67,7 +67,6 @@ static void respond_with_profile(struct request *request, const struct peer_hell
     if (asks_for_profile(request)) {
         struct peer_profile profile;
         peer_profile_own(shard, &profile);
-        profile.knows_caller = cluster_broker_find(shard->metadata, hello->broker_id) != NULL;
         struct witness caller = {hello->broker_id, hello->directory_id};
         profile.generation = (int64_t)own_generation_for(&shard->broker->own_generations, &caller);
         profile.caller_generation =
