@@ -28,7 +28,8 @@
 #define COMMIT_CHECKPOINT_ENTRY_BYTES 32
 #define COMMIT_CHECKPOINT_PAGE_ENTRIES                                                             \
     (COMMIT_CHECKPOINT_PAGE_BYTES / COMMIT_CHECKPOINT_ENTRY_BYTES)
-/* The owner may use the first page from here on; a new file has zeros there. */
+/* The owner may use the first page from these two places on; a new file has zeros there. */
+#define COMMIT_CHECKPOINT_LAST_START_POSITION 64
 #define COMMIT_CHECKPOINT_OWNER_POSITION 512
 
 struct commit_checkpoint_owner {

@@ -13,9 +13,10 @@
 bool replica_replay_write_ahead(const char *data_directory, bool may_be_refilled,
                                 bool is_loss_accepted, char *error, size_t error_size)
 {
-    int result = log_wal_replay(data_directory, LOGS_FOLDER, error, error_size);
-    bool salvages = result == -EBADMSG ? may_be_refilled || is_loss_accepted
-                                       : result == WAL_LOGS_MISSING && is_loss_accepted;
+    bool may_lose = may_be_refilled || is_loss_accepted;
+    int result = may_lose ? log_wal_replay(data_directory, LOGS_FOLDER, error, error_size)
+                          : wal_replay_only_copies(data_directory, LOGS_FOLDER, error, error_size);
+    bool salvages = result == -EBADMSG ? may_lose : result == WAL_LOGS_MISSING && is_loss_accepted;
     /* The salvage removes the evidence, so the doubt must be durable first. */
     if (!salvages || commit_checkpoint_doubt_all(data_directory) < 0) {
         return result == 0;

@@ -290,7 +290,7 @@ def test_a_file_from_an_earlier_start_and_generation_loses_no_record(make_cluste
     write_late(cluster)
     put_back(second.directory / name, older / name)
     start_late(cluster)
-    wait_until_whole(cluster, may_ask=True)
+    wait_until_whole(cluster, may_ask=name != "meta")
 
 
 @pytest.mark.slow
@@ -611,6 +611,22 @@ def test_a_single_broker_goes_on_when_its_operator_accepts_the_loss(single):
     broker.cluster.start()
     assert wait_for(lambda: stored_numbers(broker), "the records") == [list(range(EARLY))]
     broker.wait_for_log(f"its only replica goes on from offset {EARLY},")
+
+
+def test_a_single_broker_keeps_its_wal_until_a_missing_folder_is_back(make_cluster):
+    cluster = make_cluster(size=1, **KEYS)
+    wait_for_level(cluster.start(), NEWEST)
+    broker = cluster.brokers[1]
+    leave_records_in_the_wal(cluster, broker)
+    folders = [path for path in (broker.directory / "groups").iterdir() if path.name != "1"]
+    for folder in folders:
+        folder.rename(cluster.directory / folder.name)
+    broker.start()
+    assert broker.ended() == 2 and "is missing; put it back" in broker.log()
+    for folder in folders:
+        (cluster.directory / folder.name).rename(folder)
+    cluster.start()
+    assert wait_for(lambda: stored_numbers(broker), "the records") == [[0, 1]]
 
 
 def test_only_a_removed_meta_lets_a_single_broker_give_up_its_wal(make_cluster):

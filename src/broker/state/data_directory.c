@@ -17,6 +17,7 @@
 #include "base/prng.h"
 #include "base/trace.h"
 #include "broker/state/ballast.h"
+#include "broker/state/last_start.h"
 #include "cluster/cluster.h"
 #include "io/file.h"
 #include "replica/commit_checkpoint_file.h"
@@ -246,6 +247,19 @@ static bool check_readable(const struct data_directory *directory, const char *n
     return false;
 }
 
+/* An older `meta` lacks the last starts, so the cluster would take the whole directory for an older
+ * copy.  The checkpoint is the witness of the replicas, so its start is the one to be judged. */
+static void catch_up_with_checkpoint(struct data_directory *directory)
+{
+    struct last_start start = last_start_read(directory->path);
+    if (start.number > 0 && start.number >= directory->first_start + directory->start_count) {
+        directory->first_start = start.number;
+        directory->starts[0] = start.id;
+        directory->start_count = 1;
+        directory->format = start.data_format;
+    }
+}
+
 /* Reads both files.  Returns false when this broker may not use the directory. */
 static bool identity_read(struct data_directory *directory, struct identity_files *files,
                           const struct broker_config *config, char *error, size_t error_size)
@@ -259,6 +273,9 @@ static bool identity_read(struct data_directory *directory, struct identity_file
         return false;
     }
     if (files->meta == 0) {
+        if (files->checkpoint == 0 && uuid_equal(&files->owner.directory_id, &directory->id)) {
+            catch_up_with_checkpoint(directory);
+        }
         return check_format(directory, error, error_size) &&
                check_owner(directory, config, &cluster_id, error, error_size);
     }
@@ -387,6 +404,21 @@ static int note_start(struct data_directory *directory, const struct uuid *start
     return result;
 }
 
+/* Repeats the start that `meta` has recorded.  A full disk only forgoes the repair of that file. */
+static int note_start_in_checkpoint(const struct data_directory *directory)
+{
+    if (directory->format < DATA_FORMAT_SAFE_DEFAULTS) {
+        return 0;
+    }
+    struct last_start start = {
+        .number = directory->first_start + directory->start_count - 1,
+        .id = directory->starts[directory->start_count - 1],
+        .data_format = directory->format,
+    };
+    int result = last_start_write(directory->path, &start);
+    return is_for_lack_of_space(result) ? 0 : result;
+}
+
 /* Returns why the directory cannot prove that its replicas are whole, or NULL when it can. */
 static const char *doubt_of(const struct data_directory *directory,
                             const struct identity_files *files)
@@ -510,6 +542,10 @@ static bool open_directory(struct data_directory *directory, const struct broker
     }
     const char *name = result != 0 ? COMMIT_CHECKPOINT_NAME : "meta";
     result = result != 0 ? result : note_start(directory, start_id);
+    if (result == 0) {
+        name = COMMIT_CHECKPOINT_NAME;
+        result = note_start_in_checkpoint(directory);
+    }
     if (result != 0) {
         snprintf(error, error_size, "cannot read or write %s/%s: %s", directory->path, name,
                  strerror(-result));

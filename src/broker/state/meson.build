@@ -9,6 +9,7 @@ broker_sources += files(
   'generations.c',
   'ballast.c',
   'jwks_keeper.c',
+  'last_start.c',
   'lasting_delay.c',
   'own_generations.c',
   'sasl_facts.c',

@@ -39,6 +39,11 @@
 #define WAL_LOGS_MISSING (-ENOENT)
 #define WAL_ASIDE_MAX 8 /* damaged streams that are kept for each shard */
 
+/* Replays like log_wal_replay(), for logs that no other broker could refill.  Returns
+ * WAL_LOGS_MISSING also when the folder of a single log is missing. */
+int wal_replay_only_copies(const char *directory, const char *logs_folder, char *error,
+                           size_t error_size);
+
 /* Replays like log_wal_replay(), but accepts the loss of what damaged streams held.  It writes and
  * syncs their whole records that are surely live and leave no gap in a file.  It then renames their
  * files to <name>.damaged-<n>, and deletes none.  After 0 the next replay succeeds; after a crash

@@ -82,11 +82,16 @@ static int compare_extents(const void *left, const void *right)
     return order != 0 ? order : compare_numbers(one->position, other->position);
 }
 
-static char *path_of(const struct wal_replay *replay, const struct wal_extent *extent)
+static char *folder_of(const struct wal_replay *replay, const struct wal_extent *extent)
 {
     char name[24];
     snprintf(name, sizeof name, "%" PRIu64, extent->log_number);
-    char *directory = log_path(replay->logs_directory, name);
+    return log_path(replay->logs_directory, name);
+}
+
+static char *path_of(const struct wal_replay *replay, const struct wal_extent *extent)
+{
+    char *directory = folder_of(replay, extent);
     char *path = extent->segment_base == WAL_CONTROL_LOG
                      ? log_path(directory, CONTROL_LOG_NAME)
                      : log_segment_path(directory, extent->segment_base, LOG_SEGMENT_SUFFIX);
@@ -194,6 +199,31 @@ static bool visit_log(const char *name, void *context)
     return !*has_logs;
 }
 
+/* A log leaves the stream before its folder is deleted or moved aside (log_leave_wal()).  So a
+ * missing folder with live extents may come back, and would then lack them. */
+static int check_each_log_is_there(struct wal_replay *replay,
+                                   const struct wal_generation *generation)
+{
+    int result = 0;
+    for (size_t i = 0; i < generation->extent_count && result == 0; i++) {
+        const struct wal_extent *extent = &generation->extents[i];
+        if (i > 0 && extent->log_number == extent[-1].log_number) {
+            continue;
+        }
+        char *folder = folder_of(replay, extent);
+        bool has_logs = false;
+        if (wal_is_lost(io_directory_list(folder, visit_log, &has_logs))) {
+            snprintf(replay->error, replay->error_size,
+                     "cannot replay the write-ahead stream: %s is missing; put it back, or, only "
+                     "if it is lost for good, remove the file meta from the data directory",
+                     folder);
+            result = WAL_LOGS_MISSING;
+        }
+        memory_free(folder);
+    }
+    return result;
+}
+
 /* Without this check, all files on a disk that is not mounted would pass for removed ones. */
 static int check_logs_are_there(struct wal_replay *replay)
 {
@@ -222,6 +252,10 @@ int wal_replay_write(struct wal_replay *replay, struct wal_generation *generatio
     }
     qsort(generation->extents, generation->extent_count, sizeof generation->extents[0],
           compare_extents);
+    result = replay->needs_each_log ? check_each_log_is_there(replay, generation) : 0;
+    if (result < 0) {
+        return result;
+    }
     size_t file_count = 1;
     for (size_t i = 1; i < generation->extent_count; i++) {
         file_count += compare_files(&generation->extents[i - 1], &generation->extents[i]) != 0;
@@ -479,4 +513,16 @@ int wal_replay_each(const char *directory, const char *logs_folder, char *error,
 int log_wal_replay(const char *directory, const char *logs_folder, char *error, size_t error_size)
 {
     return wal_replay_each(directory, logs_folder, error, error_size, wal_replay_stream);
+}
+
+static int replay_into_each_log(struct wal_replay *replay, const struct wal_found *found)
+{
+    replay->needs_each_log = true;
+    return wal_replay_stream(replay, found);
+}
+
+int wal_replay_only_copies(const char *directory, const char *logs_folder, char *error,
+                           size_t error_size)
+{
+    return wal_replay_each(directory, logs_folder, error, error_size, replay_into_each_log);
 }

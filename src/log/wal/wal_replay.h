@@ -24,6 +24,7 @@ struct wal_found {
 struct wal_replay {
     const char *directory;
     const char *logs_directory;
+    bool needs_each_log; /* see wal_replay_only_copies() */
     struct wal_found *streams;
     size_t stream_count;
     size_t stream_capacity;

@@ -117,6 +117,26 @@ static void test_a_lost_file_of_the_identity_puts_all_replicas_in_doubt(void **s
     }
 }
 
+static void test_an_older_meta_gets_the_last_start_and_the_format_back(void **state)
+{
+    (void)state;
+    directory_begin(&place);
+    struct data_directory last = start();
+    struct buf *older = read_meta();
+    assert_int_equal(data_directory_raise_format(&last, DATA_FORMAT_NEWEST), 0);
+    (void)start();
+    last = start();
+    assert_int_equal(
+        io_path_replace(directory_join(&place, "meta"), older->data, older->length_bytes), 0);
+    struct data_directory next = start();
+    assert_true(uuid_equal(&next.id, &last.id) && uuid_equal(&next.starts[0], &last.starts[2]));
+    assert_int_equal(next.first_start, 3);
+    assert_int_equal(next.start_count, 2);
+    assert_int_equal(next.format, DATA_FORMAT_NEWEST);
+    buf_release(older);
+    directory_end(&place);
+}
+
 static void test_a_checkpoint_without_a_whole_page_of_entries_is_lost(void **state)
 {
     (void)state;
@@ -157,6 +177,7 @@ int main(void)
         cmocka_unit_test(test_a_lost_file_of_the_identity_puts_all_replicas_in_doubt),
         cmocka_unit_test(test_a_checkpoint_without_a_whole_page_of_entries_is_lost),
         cmocka_unit_test(test_a_directory_of_an_earlier_format_gets_its_checkpoint_without_doubt),
+        cmocka_unit_test(test_an_older_meta_gets_the_last_start_and_the_format_back),
         cmocka_unit_test(test_damage_never_passes_for_another_format),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
