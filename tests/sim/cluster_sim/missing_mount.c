@@ -18,10 +18,8 @@ bool missing_mount_may_begin(const struct cluster_sim *sim, uint32_t host)
 void missing_mount_begin(struct missing_mount *mount, struct cluster_sim *sim, uint32_t host,
                          bool inits, uint64_t span_ns)
 {
-    *mount = (struct missing_mount){.host = host,
-                                    .last_host = host,
-                                    .inits = inits,
-                                    .until_ns = sim_world_now_ns(sim->world) + span_ns};
+    *mount = (struct missing_mount){
+        .host = host, .inits = inits, .until_ns = sim_world_now_ns(sim->world) + span_ns};
     sim_host_kill(sim->hosts[host]);
     sim_host_unmount(sim->hosts[host]);
     sim_host_set_init(sim->hosts[host], inits);
@@ -35,7 +33,13 @@ void missing_mount_begin(struct missing_mount *mount, struct cluster_sim *sim, u
 void missing_mount_watch(struct missing_mount *mount, struct cluster_sim *sim, bool is_calm)
 {
     struct sim_host *host = sim->hosts[mount->host];
-    if (!mount->inits && sim_host_broker(host) != NULL) {
+    const struct broker *broker = sim_host_broker(host);
+    if (mount->is_mounted) {
+        /* Until the broker has registered, the cluster may still take all its votes. */
+        mount->host = broker != NULL && broker->has_joined ? 0 : mount->host;
+        return;
+    }
+    if (!mount->inits && broker != NULL) {
         sim_world_fail(sim->world, "missing-mount: broker %u runs in an empty mount point",
                        mount->host);
     }
@@ -49,12 +53,14 @@ void missing_mount_watch(struct missing_mount *mount, struct cluster_sim *sim, b
         check_raft_injured(sim->raft, mount->host);
     }
     sim_world_trace(sim->world, "host %u: its disk is mounted", mount->host);
-    mount->host = 0;
+    mount->is_mounted = true;
 }
 
 bool missing_mount_excuses(const struct missing_mount *mount, const struct cluster_sim *sim,
                            uint32_t host)
 {
-    return host == mount->last_host && !mount->inits &&
-           strstr(sim_host_end_reason(sim->hosts[host]), "not mounted") != NULL;
+    /* After a power cut, the process on the mount point seems to run for some seconds longer. */
+    const char *words =
+        mount->inits ? cluster_directory_text(CLUSTER_DIRECTORY_REPLACED) : "is not mounted";
+    return host == mount->host && strstr(sim_host_end_reason(sim->hosts[host]), words) != NULL;
 }

@@ -15,8 +15,8 @@
 struct cluster_sim;
 
 struct missing_mount {
-    uint32_t host;      /* the host without its disk; 0: none */
-    uint32_t last_host; /* the same, and stays after the mount */
+    uint32_t host;   /* 0: none */
+    bool is_mounted; /* again, and the broker has yet to register */
     bool inits;
     uint64_t until_ns;
 };

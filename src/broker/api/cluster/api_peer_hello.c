@@ -16,7 +16,6 @@
 #include "broker/peer/given_up_directories.h"
 #include "broker/peer/peer_guard.h"
 #include "broker/peer/peer_link.h"
-#include "broker/peer/peer_presence.h"
 #include "broker/state/broker_process.h"
 #include "wire/peer_hello.h"
 
@@ -107,8 +106,12 @@ static enum cluster_directory_verdict judge_directory(const struct broker_shard 
 {
     enum cluster_directory_verdict verdict =
         given_up_directories_judge(shard, broker_id, directory);
-    bool has_successor = verdict == CLUSTER_DIRECTORY_DISPLACED && shard->presence != NULL &&
-                         peer_presence_is_live(shard->presence, broker_id, io_now_ns(shard->loop));
+    if (verdict != CLUSTER_DIRECTORY_DISPLACED || !peer_link_responds(shard->links, broker_id)) {
+        return verdict;
+    }
+    /* The link leads to the caller itself if it was made before this broker knew the verdict. */
+    bool has_successor =
+        !uuid_equal(&peer_link_status(shard->links, broker_id)->directory_id, &directory->id);
     return has_successor ? CLUSTER_DIRECTORY_REPLACED : verdict;
 }
 
