@@ -57,6 +57,10 @@ class Volumes:
                 self.project(name, f"secrets/{volume['secret']['secretName']}", base64.b64decode, volume["secret"]["defaultMode"])
             elif "configMap" in volume:
                 self.project(name, f"configmaps/{volume['configMap']['name']}", str.encode, volume["configMap"]["defaultMode"])
+            elif "emptyDir" in volume:
+                self.paths[name] = self.directory / name
+                self.paths[name].mkdir(parents=True, exist_ok=True)
+                self.paths[name].chmod(0o777)
             elif name not in self.paths:
                 claim = self.plane.call(
                     "GET", f"{self.objects}/persistentvolumeclaims/{volume['persistentVolumeClaim']['claimName']}")

@@ -18,8 +18,11 @@ if [ "${MEMORY_REQUEST_MIB:-0}" -gt 0 ] && [[ $help == *--memory_budget_bytes* ]
     set -- "$@" "--memory_budget_bytes=$((budget_mib < budget_mib_max ? budget_mib : budget_mib_max))MiB"
 fi
 
-# The kubelet starts no container before it has mounted the claim, so an empty directory is a new volume.
-if [[ $help == *" --init "* ]]; then
+# Only the first start of a pod prepares an empty volume. The kubelet starts the same pod again after a reboot of its
+# node, perhaps before the disk behind a local volume is mounted. The note lies in an emptyDir, which outlasts that.
+note=/var/lib/flotilla-pod/has-started
+if [[ ! -e $note && $help == *" --init "* ]]; then
     flotillad "$@" --init || exit
+    : >"$note"
 fi
 exec flotillad "$@"

@@ -18,7 +18,7 @@
   {{- end }}
 {{- end }}
 {{- /* Volumes need distinct names. Kubernetes would silently replace one named data with the claim. */}}
-{{- $volumes := concat (list "data" "config") (ternary (list) (keys .Values.secrets) .Values.insecure) }}
+{{- $volumes := concat (list "data" "config" "pod-notes") (ternary (list) (keys .Values.secrets) .Values.insecure) }}
 {{- range .Values.extraVolumes }}
   {{- if has .name $volumes }}
     {{- fail (printf "the pod already has a volume %s; choose another name in extraVolumes" .name) }}

@@ -153,6 +153,7 @@ spec:
           # The kubelet renews mounted files only without subPath.
           volumeMounts:
             - {name: data, mountPath: /var/lib/flotilla}
+            - {name: pod-notes, mountPath: /var/lib/flotilla-pod}
             - {name: config, mountPath: /etc/flotilla/config, readOnly: true}
             {{- if not .Values.insecure }}
             {{- range $key, $_ := .Values.secrets }}
@@ -163,6 +164,8 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
+        - name: pod-notes
+          emptyDir: {}
         - name: config
           configMap:
             name: {{ $name }}
