@@ -75,9 +75,9 @@ def waiting(cluster):
     return sum(broker.metric("flotilla_delayed_records") for broker in cluster.brokers.values() if broker.is_running())
 
 
-def purge(cluster, topic):
+def purge(cluster, topic, offset=-1):
     answer = Brokers.of(cluster).ask((topic, 0), "delete_records", 1, timeout_ms=10000, topics=[
-        {"name": topic, "partitions": [{"offset": -1}]}])
+        {"name": topic, "partitions": [{"offset": offset}]}])
     assert answer["topics"][0]["partitions"][0]["error_code"] == 0
 
 
@@ -343,6 +343,21 @@ def test_the_other_partitions_go_on_while_one_of_the_target_is_down(make_cluster
     wait_for(lambda: waiting(cluster) == 0, "no record waits")
     wait_for(lambda: brokers.end_offset("split", 1) >= turns, "the records in the other partition")
     assert [record.value for record in brokers.records("split", 1)] == [b"%d" % turn for turn in range(turns)]
+
+
+def test_a_round_is_not_repeated_when_a_part_of_it_is_cancelled(make_cluster):
+    """The leader dies before it has stored the end of the round, so the next one sends a shorter batch in the same epoch."""
+    cluster = make_cluster(size=1).start()
+    make(cluster, "cut.later", "delay.target=cut")
+    assert not any(send(cluster, "cut.later", [{"value": value} for value in "abc"]))
+    make(cluster, "cut")
+    brokers = Brokers.of(cluster)
+    wait_for(lambda: brokers.end_offset("cut") == 3, "the round")
+    purge(cluster, "cut.later", 1)
+    cluster.kill_and_restart()
+    assert not any(send(cluster, "cut.later", [{"value": "d"}]))
+    wait_for(lambda: "d" in brokers.read("cut"), "the next round")
+    assert brokers.read("cut") == list("abcd")
 
 
 def test_a_full_broker_drains_a_chain_and_stays_bounded(make_cluster):

@@ -438,6 +438,14 @@ static bool lacks_begin_of_transaction(const struct partition *partition,
            producer_misses_batches(partition->producers, &item->batch);
 }
 
+/* A delay topic sends one batch in each epoch, so a refused sequence means that the log has this
+ * batch, as it was before DeleteRecords cancelled some of its records. */
+static bool is_shortened_repeat(const struct produce_item *item, enum wire_error refusal)
+{
+    return refusal == WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER &&
+           request_of(item)->writer == TOPIC_WRITER_DELAY;
+}
+
 /* Appends the item's batch if that is possible now. */
 static enum append_outcome try_append(struct partition *partition, struct produce_item *item)
 {
@@ -467,6 +475,11 @@ static enum append_outcome try_append(struct partition *partition, struct produc
     switch (producer_check(partition->producers, &item->batch, &known_offset, &item->append_time_ms,
                            &error)) {
     case PRODUCER_REFUSED:
+        if (is_shortened_repeat(item, error)) { /* waits for the commit of the whole log */
+            item->last_offset = (int64_t)log_next_offset(replica_group_log(partition->group)) - 1;
+            wait_until_safe(partition, item);
+            return APPEND_DONE;
+        }
         if (error == WIRE_ERROR_OUT_OF_ORDER_SEQUENCE_NUMBER ||
             error == WIRE_ERROR_INVALID_TXN_STATE) {
             return check_gap(partition, item, error);
