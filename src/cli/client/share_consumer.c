@@ -5,10 +5,13 @@
 #include "cli/client/share_consumer.h"
 
 #include "base/array.h"
+#include "base/list.h"
 #include "cli/client/coordinators.h"
 #include "cli/client/queues.h"
 #include "cli/client/records.h"
 #include "cli/tool/document.h"
+#include "cli/tool/output.h"
+#include "cli/tool/output_pipe.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
 #include "wire/share_acknowledge.h"
@@ -22,11 +25,16 @@
 
 #define EPOCH_LEAVE (-1)
 #define SESSION_CLOSE (-1)
+#define TYPE_RENEW 4       /* beside those of enum share_outcome */
 #define MODE_EXACT_COUNT 1 /* KIP-1206 */
 #define VISIT_WAIT_MS 100
 #define VISIT_RECORDS_MAX 500
 #define VISIT_BYTES_MAX (8 << 20)
 #define RANGE_OFFSETS_MAX (1 << 24)
+/* The reader of a pipe gets more records at once only while it takes less for those of a visit. */
+#define QUICK_VISIT_MS 100
+#define RENEWALS_A_LOCK 3
+#define BEAT_RETRY_MS 1000
 
 typedef struct share_acknowledge_request_acknowledge_topic acknowledged_topic;
 typedef struct share_acknowledge_request_acknowledge_partition acknowledged_partition;
@@ -61,6 +69,25 @@ struct member {
     bool has_records;
     bool has_pending; /* a leader has records that it could not deliver yet */
     int16_t error;    /* a retriable one */
+};
+
+/* The records that a visit has acquired in one partition. */
+struct acquired {
+    struct list_node node;
+    const char *topic;
+    const acknowledged_partition *partition; /* in the closing request */
+    struct wire_bytes batches;               /* in the frame of the response */
+};
+
+struct visit {
+    struct member *member;
+    struct admin_broker *leader;
+    int32_t *epoch; /* the next one of the session */
+    struct list acquired;
+    struct share_acknowledge_request closing;
+    struct share_acknowledge_request renewal;
+    int64_t renewal_ms; /* when the next one is due */
+    int64_t renewal_period_ms;
 };
 
 /* ---- The group ---- */
@@ -174,95 +201,8 @@ static bool note_held(struct member *member, const struct message *message)
     return is_new;
 }
 
-/* Gives the acquired records to the reader, and notes the outcome of each offset. */
-static bool take_records(struct member *member, const char *topic,
-                         const struct share_fetch_response_partition_data *data,
-                         acknowledged_partition *partition)
-{
-    struct share_reading *reading = member->reading;
-    struct records records;
-    records_open(&records, topic, data->partition_index,
-                 (struct wire_bytes){data->records.data, data->records.length});
-    const acknowledged_range *range = partition->acknowledgement_batches;
-    const acknowledged_range *end = range + partition->acknowledgement_batches_count;
-    bool is_good = true;
-    while (is_good && range < end && records_next(&records)) {
-        int64_t offset = records.message.offset;
-        while (range < end && range->last_offset < offset) {
-            range++;
-        }
-        if (range < end && offset >= range->first_offset) {
-            bool is_wanted =
-                reading->count_left != 0 && (!member->holds || note_held(member, &records.message));
-            is_good = !is_wanted || reading->take(reading->context, &records.message);
-            range->acknowledge_types[offset - range->first_offset] =
-                (int8_t)(is_wanted && !reading->is_gone ? reading->outcome : SHARE_RELEASE);
-            reading->count_left -= is_wanted && reading->count_left > 0;
-            reading->count_left = reading->is_gone ? 0 : reading->count_left;
-        }
-    }
-    if (records.error != NULL) {
-        is_good = tool_fail("%s-%d: %s", topic, data->partition_index, records.error) == TOOL_DONE;
-    }
-    records_close(&records);
-    return is_good;
-}
-
-static bool take_partition(struct member *member, const char *topic,
-                           const struct share_fetch_response_partition_data *data,
-                           acknowledged_topic *acknowledged)
-{
-    if (data->error_code != WIRE_ERROR_NONE || data->acquired_records_count <= 0) {
-        return check(member, topic, data->error_code, data->error_message);
-    }
-    acknowledged_range *ranges =
-        arena_allocate_array(&member->arena, (size_t)data->acquired_records_count, sizeof *ranges);
-    for (int32_t i = 0; i < data->acquired_records_count; i++) {
-        int64_t first = data->acquired_records[i].first_offset;
-        int64_t last = data->acquired_records[i].last_offset;
-        if (!admin_expect(member->admin,
-                          first >= 0 && last >= first && last - first < RANGE_OFFSETS_MAX)) {
-            return admin_report(member->admin) == TOOL_DONE;
-        }
-        int32_t count = (int32_t)(last - first + 1);
-        ranges[i] = (acknowledged_range){
-            first, last, arena_allocate_array(&member->arena, (size_t)count, 1), count};
-    }
-    acknowledged_partition *partition = &acknowledged->partitions[acknowledged->partitions_count++];
-    *partition =
-        (acknowledged_partition){data->partition_index, ranges, data->acquired_records_count};
-    member->has_records = true;
-    return take_records(member, topic, data, partition);
-}
-
-static bool take_response(struct member *member, const struct share_fetch_response *response,
-                          struct share_acknowledge_request *request)
-{
-    request->topics = arena_allocate_array(&member->arena, (size_t)response->responses_count,
-                                           sizeof *request->topics);
-    for (int32_t i = 0; i < response->responses_count; i++) {
-        const struct share_fetch_response_share_fetchable_topic_response *row =
-            &response->responses[i];
-        int32_t topic = find_topic(member, &row->topic_id);
-        acknowledged_topic *acknowledged = &request->topics[request->topics_count];
-        *acknowledged =
-            (acknowledged_topic){row->topic_id,
-                                 arena_allocate_array(&member->arena, (size_t)row->partitions_count,
-                                                      sizeof *acknowledged->partitions),
-                                 0};
-        for (int32_t j = 0; topic >= 0 && j < row->partitions_count; j++) {
-            if (!take_partition(member, member->topics[topic].data, &row->partitions[j],
-                                acknowledged)) {
-                return false;
-            }
-        }
-        request->topics_count += acknowledged->partitions_count > 0;
-    }
-    return check(member, member->group.data, response->error_code, response->error_message);
-}
-
-/* A lost acknowledgement is no failure: its records come again. */
-static void acknowledge(struct member *member, struct admin_broker *leader,
+/* Returns false after a warning.  The command goes on, because the records come again. */
+static bool acknowledge(struct member *member, struct admin_broker *leader,
                         const struct share_acknowledge_request *request)
 {
     struct share_acknowledge_response response = {0};
@@ -275,9 +215,163 @@ static void acknowledge(struct member *member, struct admin_broker *leader,
         }
     }
     if (error != WIRE_ERROR_NONE) {
-        tool_fail("%s: an acknowledgement has failed, so messages may come again: %s",
-                  member->group.data, admin_error_text(error));
+        tool_fail("%s: %s has failed, so messages may come again: %s", member->group.data,
+                  request->is_renew_ack ? "the renewal of a lock" : "an acknowledgement",
+                  admin_error_text(error));
     }
+    return error == WIRE_ERROR_NONE;
+}
+
+/* Keeps the membership and the locks of a visit, while the reader of the pipe is busy. */
+static void keep_alive(void *context)
+{
+    struct visit *visit = context;
+    struct member *member = visit->member;
+    if (units_monotonic_ms() >= member->next_beat_ms) {
+        /* Unlike beat(), this never reloads the metadata, which would end the session. */
+        member->next_beat_ms = units_monotonic_ms() + BEAT_RETRY_MS;
+        (void)request_beat(member->admin, admin_find_broker(member->admin, member->coordinator),
+                           member);
+    }
+    if (units_monotonic_ms() >= visit->renewal_ms) {
+        visit->renewal.share_session_epoch = (*visit->epoch)++;
+        visit->renewal_ms = acknowledge(member, visit->leader, &visit->renewal)
+                                ? units_monotonic_ms() + visit->renewal_period_ms
+                                : INT64_MAX;
+    }
+}
+
+/* Returns false after a message.  *is_taken: the reader has the record. */
+static bool hand_over(struct visit *visit, const struct message *message, bool *is_taken)
+{
+    struct share_reading *reading = visit->member->reading;
+    bool is_printed = reading->print(reading->context, message);
+    *is_taken = !reading->is_piped || output_pipe_await_reader(keep_alive, visit);
+    reading->count_left = *is_taken ? reading->count_left - (reading->count_left > 0) : 0;
+    return is_printed || !*is_taken;
+}
+
+/* Gives the acquired records to the reader, and notes the outcome of each offset. */
+static bool take_records(struct visit *visit, const struct acquired *acquired)
+{
+    struct member *member = visit->member;
+    const acknowledged_partition *partition = acquired->partition;
+    struct records records;
+    records_open(&records, acquired->topic, partition->partition_index, acquired->batches);
+    const acknowledged_range *range = partition->acknowledgement_batches;
+    const acknowledged_range *end = range + partition->acknowledgement_batches_count;
+    bool is_good = true;
+    while (is_good && range < end && records_next(&records)) {
+        int64_t offset = records.message.offset;
+        while (range < end && range->last_offset < offset) {
+            range++;
+        }
+        if (range < end && offset >= range->first_offset) {
+            bool is_wanted = member->reading->count_left != 0 &&
+                             (!member->holds || note_held(member, &records.message));
+            bool is_taken = false;
+            is_good = !is_wanted || hand_over(visit, &records.message, &is_taken);
+            range->acknowledge_types[offset - range->first_offset] =
+                (int8_t)(is_taken ? member->reading->outcome : SHARE_RELEASE);
+        }
+    }
+    if (records.error != NULL) {
+        is_good = tool_fail("%s-%d: %s", acquired->topic, partition->partition_index,
+                            records.error) == TOOL_DONE;
+    }
+    records_close(&records);
+    return is_good;
+}
+
+/* Names the acquired offsets of a partition in a request.  Unless the request renews them, each is
+ * a gap until take_records() finds its record. */
+static acknowledged_partition *add_ranges(struct arena *arena, acknowledged_topic *topic,
+                                          const struct share_fetch_response_partition_data *data,
+                                          bool renews)
+{
+    acknowledged_range *ranges =
+        arena_allocate_array(arena, (size_t)data->acquired_records_count, sizeof *ranges);
+    for (int32_t i = 0; i < data->acquired_records_count; i++) {
+        int64_t first = data->acquired_records[i].first_offset;
+        int64_t last = data->acquired_records[i].last_offset;
+        int32_t count = renews ? 1 : (int32_t)(last - first + 1);
+        ranges[i] =
+            (acknowledged_range){first, last, arena_allocate_array(arena, (size_t)count, 1), count};
+        ranges[i].acknowledge_types[0] = renews ? TYPE_RENEW : SHARE_GAP;
+    }
+    acknowledged_partition *partition = &topic->partitions[topic->partitions_count++];
+    *partition =
+        (acknowledged_partition){data->partition_index, ranges, data->acquired_records_count};
+    return partition;
+}
+
+static bool note_partition(struct visit *visit, const char *topic,
+                           const struct share_fetch_response_partition_data *data)
+{
+    struct member *member = visit->member;
+    if (data->error_code != WIRE_ERROR_NONE || data->acquired_records_count <= 0) {
+        return check(member, topic, data->error_code, data->error_message);
+    }
+    for (int32_t i = 0; i < data->acquired_records_count; i++) {
+        int64_t first = data->acquired_records[i].first_offset;
+        int64_t last = data->acquired_records[i].last_offset;
+        if (!admin_expect(member->admin,
+                          first >= 0 && last >= first && last - first < RANGE_OFFSETS_MAX)) {
+            return admin_report(member->admin) == TOOL_DONE;
+        }
+    }
+    int32_t place = visit->closing.topics_count;
+    (void)add_ranges(&member->arena, &visit->renewal.topics[place], data, true);
+    struct acquired *acquired = arena_allocate(&member->arena, sizeof *acquired);
+    *acquired = (struct acquired){
+        .topic = topic,
+        .partition = add_ranges(&member->arena, &visit->closing.topics[place], data, false),
+        .batches = {data->records.data, data->records.length}};
+    list_append(&visit->acquired, &acquired->node);
+    return true;
+}
+
+/* Copies all that the visit needs but the batches, because a renewal replaces the response. */
+static bool note_response(struct visit *visit, const struct share_fetch_response *response)
+{
+    struct member *member = visit->member;
+    struct arena *arena = &member->arena;
+    size_t count = (size_t)response->responses_count;
+    visit->closing.topics = arena_allocate_array(arena, count, sizeof(acknowledged_topic));
+    visit->renewal.topics = arena_allocate_array(arena, count, sizeof(acknowledged_topic));
+    for (int32_t i = 0; i < response->responses_count; i++) {
+        const struct share_fetch_response_share_fetchable_topic_response *row =
+            &response->responses[i];
+        int32_t topic = find_topic(member, &row->topic_id);
+        int32_t place = visit->closing.topics_count;
+        count = (size_t)row->partitions_count;
+        visit->closing.topics[place] = (acknowledged_topic){
+            row->topic_id, arena_allocate_array(arena, count, sizeof(acknowledged_partition)), 0};
+        visit->renewal.topics[place] = (acknowledged_topic){
+            row->topic_id, arena_allocate_array(arena, count, sizeof(acknowledged_partition)), 0};
+        for (int32_t j = 0; topic >= 0 && j < row->partitions_count; j++) {
+            if (!note_partition(visit, member->topics[topic].data, &row->partitions[j])) {
+                return false;
+            }
+        }
+        visit->closing.topics_count += visit->closing.topics[place].partitions_count > 0;
+    }
+    visit->renewal.topics_count = visit->closing.topics_count;
+    visit->renewal_period_ms = response->acquisition_lock_timeout_ms / RENEWALS_A_LOCK;
+    visit->renewal_ms = units_monotonic_ms() + visit->renewal_period_ms;
+    return check(member, member->group.data, response->error_code, response->error_message);
+}
+
+static bool take_all(struct visit *visit)
+{
+    struct buf *frame = buf_reference(visit->member->admin->response.frame);
+    bool is_good = true;
+    list_for_each(&visit->acquired, node)
+    {
+        is_good = is_good && take_records(visit, container_of(node, struct acquired, node));
+    }
+    buf_release(frame);
+    return is_good && (visit->member->reading->is_piped || tool_output_is_good());
 }
 
 static int32_t leader_of(const struct member *member, const struct assigned *assigned)
@@ -321,7 +415,7 @@ static int32_t *session_epoch(struct member *member, const struct admin_broker *
 }
 
 /* After a failure the end of the connection releases the records. */
-static bool visit(struct member *member, struct admin_broker *leader)
+static bool visit_leader(struct member *member, struct admin_broker *leader)
 {
     const struct share_reading *reading = member->reading;
     int32_t count = reading->count_left < 0
@@ -338,10 +432,17 @@ static bool visit(struct member *member, struct admin_broker *leader)
                                           .batch_size = count,
                                           .share_acquire_mode = MODE_EXACT_COUNT,
                                           .with_pending = true};
-    struct share_acknowledge_request closing = {.group_id = request.group_id,
-                                                .member_id = request.member_id,
-                                                .share_session_epoch = SESSION_CLOSE};
+    struct visit visit = {.member = member,
+                          .leader = leader,
+                          .epoch = epoch,
+                          .closing = {.group_id = request.group_id,
+                                      .member_id = request.member_id,
+                                      .share_session_epoch = SESSION_CLOSE},
+                          .renewal = {.group_id = request.group_id,
+                                      .member_id = request.member_id,
+                                      .is_renew_ack = true}};
     struct share_fetch_response response;
+    list_init(&visit.acquired);
     arena_reset(&member->arena);
     list_partitions(member, leader->id, &request);
     if (request.topics_count == 0) {
@@ -352,16 +453,21 @@ static bool visit(struct member *member, struct admin_broker *leader)
         *epoch = 0;
         return true;
     }
-    *epoch = member->holds && response.error_code == WIRE_ERROR_NONE ? *epoch + 1 : 0;
+    *epoch = response.error_code == WIRE_ERROR_NONE ? *epoch + 1 : 0;
     member->has_pending |= response.has_pending;
-    if (!take_response(member, &response, &closing) || !reading->flush(reading->context)) {
-        return false;
+    int64_t started_ms = units_monotonic_ms();
+    bool is_good = note_response(&visit, &response) && take_all(&visit);
+    *epoch = member->holds ? *epoch : 0;
+    if (!is_good || list_is_empty(&visit.acquired)) {
+        return is_good;
     }
-    if (closing.topics_count > 0) {
-        member->visit_records_max = MIN(2 * member->visit_records_max, VISIT_RECORDS_MAX);
-    }
-    if (closing.topics_count > 0 && !member->holds) {
-        acknowledge(member, leader, &closing);
+    /* A record that waits for a slow reader is kept from other workers, and loses an attempt if
+     * that reader ends. */
+    bool is_slow = reading->is_piped && units_monotonic_ms() - started_ms > QUICK_VISIT_MS;
+    member->visit_records_max = is_slow ? 1 : MIN(2 * member->visit_records_max, VISIT_RECORDS_MAX);
+    member->has_records = true;
+    if (!member->holds) {
+        (void)acknowledge(member, leader, &visit.closing);
     }
     return true;
 }
@@ -382,7 +488,7 @@ static bool visit_all(struct member *member)
     for (int32_t i = 0;
          i < admin->broker_count && member->reading->count_left != 0 && !progress_is_interrupted();
          i++) {
-        if (!visit(member, &admin->brokers[i])) {
+        if (!visit_leader(member, &admin->brokers[i])) {
             return false;
         }
     }
@@ -463,7 +569,7 @@ static void close_sessions(struct member *member)
                                                       .share_session_epoch = SESSION_CLOSE};
     for (int32_t i = 0; i < member->admin->broker_count; i++) {
         if (*session_epoch(member, &member->admin->brokers[i]) > 0) {
-            acknowledge(member, &member->admin->brokers[i], &closing);
+            (void)acknowledge(member, &member->admin->brokers[i], &closing);
         }
     }
 }
@@ -474,7 +580,7 @@ bool share_consume(struct admin_client *admin, struct share_reading *reading)
                             .reading = reading,
                             .group = wire_string_from(reading->group),
                             .coordinator = -1,
-                            .visit_records_max = reading->starts_slowly ? 1 : VISIT_RECORDS_MAX,
+                            .visit_records_max = reading->is_piped ? 1 : VISIT_RECORDS_MAX,
                             .holds = (reading->exits || reading->count_left >= 0) &&
                                      reading->outcome == SHARE_RELEASE};
     unsigned long long random[2];

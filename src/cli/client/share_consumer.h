@@ -7,6 +7,9 @@
  * Only a member that releases and has an end holds its records to the end, or it would get them
  * again.
  *
+ * Behind a pipe, a record counts as taken when it has left the pipe (output_pipe.h).  The member
+ * renews its locks while it waits for that.
+ *
  * Locality: main thread; blocks.
  */
 #ifndef CLI_CLIENT_SHARE_CONSUMER_H
@@ -21,14 +24,13 @@ enum share_outcome { SHARE_GAP, SHARE_ACCEPT, SHARE_RELEASE, SHARE_REJECT };
 struct share_reading {
     const char *group;
     struct topic_list topics;   /* from a client with loads_topic_ids */
-    enum share_outcome outcome; /* of the records that were taken and flushed */
+    enum share_outcome outcome; /* of the records that were taken */
     int64_t count_left;         /* -1: no limit */
     bool exits;                 /* when no leader has a record for this member */
-    bool starts_slowly; /* the reader may soon be gone, and each record taken costs an attempt */
-    bool is_gone;       /* set by take: this record and all later ones are released */
-    /* Both return false after a message.  The records of that visit are then released. */
-    bool (*take)(void *context, const struct message *message);
-    bool (*flush)(void *context);
+    bool is_piped;              /* output_pipe_begin() has returned true */
+    /* Writes to standard output.  Returns false after a message; the records of that visit are then
+     * released. */
+    bool (*print)(void *context, const struct message *message);
     void *context;
 };
 

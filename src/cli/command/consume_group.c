@@ -3,12 +3,13 @@
  * consume_group.c -- prints the messages of a topic as a member of a consumer group, from the
  * group's committed offsets on.
  *
- * Messages are committed after they were printed.  So no message is skipped, and the last ones
- * before a kill may be printed twice.
+ * Messages are committed after they were printed, and have left a pipe (output_pipe.h).  So no
+ * message is skipped, and the last ones before a kill may be printed twice.
  */
 #include "cli/client/kafka_client.h"
 #include "cli/command/consumption.h"
 #include "cli/tool/output.h"
+#include "cli/tool/output_pipe.h"
 #include "cli/tool/progress.h"
 
 struct membership {
@@ -16,6 +17,7 @@ struct membership {
     const char *group;
     rd_kafka_t *client;
     rd_kafka_topic_partition_list_t *ended; /* partitions whose end was reached */
+    bool is_piped;
 };
 
 static bool join(struct membership *membership, const struct topic_list *chosen)
@@ -61,7 +63,12 @@ static void note_end(struct membership *membership, const rd_kafka_message_t *me
 /* Prints a message and marks its offset for the next commit.  Returns false after a message. */
 static bool take(struct membership *membership, const rd_kafka_message_t *message)
 {
-    if (!consume_print(membership->consumption, message) || !tool_output_is_good()) {
+    bool is_printed = consume_print(membership->consumption, message);
+    if (membership->is_piped && !output_pipe_await_reader(NULL, NULL)) {
+        membership->consumption->count_left = 0; /* the message is unread, and stays uncommitted */
+        return true;
+    }
+    if (!is_printed || !tool_output_is_good()) {
         return false;
     }
     rd_kafka_resp_err_t error =
@@ -156,6 +163,7 @@ int consume_as_member(struct consumption *consumption, const char *group)
         return TOOL_FAILED;
     }
     progress_catch_interrupts();
+    membership.is_piped = output_pipe_begin();
     membership.ended = rd_kafka_topic_partition_list_new(1);
     int status = TOOL_FAILED;
     if (join(&membership, &consumption->choice.topics)) {
@@ -165,5 +173,5 @@ int consume_as_member(struct consumption *consumption, const char *group)
     }
     rd_kafka_topic_partition_list_destroy(membership.ended);
     rd_kafka_destroy(membership.client);
-    return status;
+    return output_pipe_end() ? status : TOOL_FAILED;
 }

@@ -14,6 +14,7 @@ cli_tool_sources = files(
   'names.c',
   'offset_file.c',
   'output.c',
+  'output_pipe.c',
   'profile.c',
   'progress.c',
   'properties.c',
