@@ -235,6 +235,26 @@ groups:
         annotations:
           summary: "A dead-letter topic takes no records from {{ $labels.instance }}."
 
+      - alert: FlotillaQueueParksJobs
+        expr: max by (job, group, topic) (flotilla_queue_parked_records) > 0 or on (job) sum by (job, instance) (flotilla_share_records{state="parked"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ if $labels.group }}Queue {{ $labels.group }} of topic {{ $labels.topic }}{{ else }}A share group at {{ $labels.instance }}{{ end }} has parked jobs that were rejected or are out of attempts."
+
+      - alert: FlotillaQueueHoldsRetention
+        expr: min by (job, group, topic) (flotilla_queue_retention_grace_seconds) or on (job) flotilla_share_overdue_partitions > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ if $labels.group }}Queue {{ $labels.group }} of topic {{ $labels.topic }}{{ else }}A share group at {{ $labels.instance }}{{ end }} has unfinished jobs that are past their retention, and the topic grows."
+
+      - alert: FlotillaQueueWillLoseJobs
+        expr: min by (job, group, topic) (flotilla_queue_retention_grace_seconds) < 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "Retention will drop unfinished jobs of queue {{ $labels.group }} of topic {{ $labels.topic }} within a day."
+
       - alert: FlotillaQueueLosesJobs
         expr: max by (job, group, topic, reason) (increase(flotilla_queue_dropped_records_total[10m])) > 0 or on (job, reason) increase(flotilla_share_dropped_records_total[10m]) > 0
         labels: {severity: warning}

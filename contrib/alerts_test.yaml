@@ -437,6 +437,46 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_share_records{job="flotilla",instance="a",state="parked"}', values: 3x90}
+      - {series: 'flotilla_share_records{job="flotilla",instance="b",state="parked"}', values: 0x90}
+      - {series: 'flotilla_share_records{job="named",instance="b",state="parked"}', values: 3x90}
+      - {series: 'flotilla_queue_parked_records{job="named",instance="a",group="workers",topic="jobs"}', values: 3x90}
+      - {series: 'flotilla_queue_parked_records{job="named",instance="a",group="mailers",topic="jobs"}', values: 0x90}
+    alert_rule_test:
+      - alertname: FlotillaQueueParksJobs
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
+            exp_annotations: {summary: "A share group at a has parked jobs that were rejected or are out of attempts."}
+          - exp_labels: {job: named, severity: warning, group: workers, topic: jobs}
+            exp_annotations: {summary: "Queue workers of topic jobs has parked jobs that were rejected or are out of attempts."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'flotilla_share_overdue_partitions{job="flotilla",instance="a"}', values: 1x90}
+      - {series: 'flotilla_share_overdue_partitions{job="flotilla",instance="b"}', values: 0x90}
+      - {series: 'flotilla_share_overdue_partitions{job="named",instance="b"}', values: 2x90}
+      - {series: 'flotilla_queue_retention_grace_seconds{job="named",instance="a",group="workers",topic="jobs"}', values: 604800-60x90}
+      - {series: 'flotilla_queue_retention_grace_seconds{job="named",instance="a",group="mailers",topic="jobs"}', values: 86500-60x90}
+    alert_rule_test:
+      - alertname: FlotillaQueueHoldsRetention
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: warning, instance: "a"}
+            exp_annotations: {summary: "A share group at a has unfinished jobs that are past their retention, and the topic grows."}
+          - exp_labels: {job: named, severity: warning, group: workers, topic: jobs}
+            exp_annotations: {summary: "Queue workers of topic jobs has unfinished jobs that are past their retention, and the topic grows."}
+          - exp_labels: {job: named, severity: warning, group: mailers, topic: jobs}
+            exp_annotations: {summary: "Queue mailers of topic jobs has unfinished jobs that are past their retention, and the topic grows."}
+      - {alertname: FlotillaQueueWillLoseJobs, eval_time: 1m, exp_alerts: []}
+      - alertname: FlotillaQueueWillLoseJobs
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job: named, severity: critical, group: mailers, topic: jobs}
+            exp_annotations: {summary: "Retention will drop unfinished jobs of queue mailers of topic jobs within a day."}
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_share_dropped_records_total{job="flotilla",instance="a",reason="deleted"}', values: 0 0 7x90}
       - {series: 'flotilla_share_dropped_records_total{job="flotilla",instance="b",reason="given_up"}', values: 0 0 7x90}
       - {series: 'flotilla_share_dropped_records_total{job="flotilla",instance="b",reason="compacted"}', values: 0 0 7x90}

@@ -11,6 +11,7 @@
 #include "broker/mirror/partition_mirror.h"
 #include "broker/partition/time_audit.h"
 #include "broker/shard_parts.h"
+#include "broker/share/share_holds.h"
 #include "broker/tier/tier_feature.h"
 #include "broker/validation/partition_schemas.h"
 
@@ -18,5 +19,5 @@ const struct partition_feature *const partition_feature_table[] = {
     &mirror_feature,     &tier_feature,   &coordinator_feature, &validation_feature,
     &delay_feature, /* stamps only validated batches; owns the tail of a topic
                        that is not internal */
-    &compaction_feature, &backup_feature, &time_audit_feature,  NULL,
+    &compaction_feature, &backup_feature, &queue_feature,       NULL,
 };

@@ -26,6 +26,7 @@ enum group_config_key {
     GROUP_CONFIG_SHARE_RENEW,
     GROUP_CONFIG_SHARE_BACKOFF,
     GROUP_CONFIG_SHARE_BACKOFF_MAX,
+    GROUP_CONFIG_SHARE_GRACE,
     GROUP_CONFIG_DEAD_LETTER_COPY,
     GROUP_CONFIG_STREAMS_ASSIGNMENT_INTERVAL,
     GROUP_CONFIG_STREAMS_HEARTBEAT_INTERVAL,
@@ -37,6 +38,7 @@ enum group_config_key {
     GROUP_CONFIG_SHARE_OFFSET_RESET,
     GROUP_CONFIG_SHARE_ISOLATION,
     GROUP_CONFIG_SHARE_ORDERING,
+    GROUP_CONFIG_SHARE_GIVE_UP,
     GROUP_CONFIG_KEYS,
 };
 
@@ -86,12 +88,16 @@ enum group_offset_reset {
     GROUP_OFFSET_RESET_LATEST,
     GROUP_OFFSET_RESET_EARLIEST,
     GROUP_OFFSET_RESET_BY_DURATION,
+    GROUP_OFFSET_RESET_BY_TIMESTAMP, /* needs CLUSTER_LEVEL_SAFE_DEFAULTS */
 };
-/* Returns where a share group begins in a new partition.  BY_DURATION sets *duration_ms. */
+#define GROUP_OFFSET_RESET_TIMESTAMP_PREFIX "by_timestamp:"
+/* Returns where a share group begins in a new partition.  Sets *time_ms to the duration or the
+ * timestamp, if the config has one. */
 enum group_offset_reset group_config_offset_reset(const struct group_config *config,
-                                                  int64_t *duration_ms);
+                                                  int64_t *time_ms);
 bool group_config_reads_committed(const struct group_config *config);
 bool group_config_orders_keys(const struct group_config *config);
+bool group_config_drops_given_up(const struct group_config *config);
 
 /* Never returns NULL: a group without configs has all values unset. */
 const struct group_config *cluster_group_config(const struct cluster_metadata *metadata,

@@ -11,6 +11,7 @@
 
 #define BY_DURATION "by_duration:"
 #define DURATION_DIGITS_MAX 9
+#define TIMESTAMP_DIGITS_MAX 18
 
 const struct topic_config_row group_config_rows[GROUP_CONFIG_KEYS] = {
     {"consumer.assignment.interval.ms", "group.consumer.assignment.interval.ms", TOPIC_CONFIG_INT,
@@ -34,11 +35,13 @@ const struct topic_config_row group_config_rows[GROUP_CONFIG_KEYS] = {
      "2000", 1, INT32_MAX, "", true, "Unfinished records that the group may have in a partition."},
     {"share.renew.acknowledge.enable", "", TOPIC_CONFIG_BOOLEAN, "true", 0, 1, "", true,
      "Whether share consumers may renew the locks of their records."},
-    {"share.retry.backoff.ms", "", TOPIC_CONFIG_INT, "0", 0, INT32_MAX, "", true,
+    {"share.retry.backoff.ms", "", TOPIC_CONFIG_INT, "1000", 0, INT32_MAX, "", true,
      "Wait before the second delivery of a record; it doubles with each further one."},
     {"share.retry.backoff.max.ms", "", TOPIC_CONFIG_INT, "300000", 0, INT32_MAX, "", true,
      "Longest wait between two deliveries of a record."},
-    {"errors.deadletterqueue.copy.record.enable", "", TOPIC_CONFIG_BOOLEAN, "false", 0, 1, "", true,
+    {"share.retention.grace.seconds", "", TOPIC_CONFIG_INT, "604800", 0, INT32_MAX, "", true,
+     "Time for which the share group keeps unfinished records that retention would delete."},
+    {"errors.deadletterqueue.copy.record.enable", "", TOPIC_CONFIG_BOOLEAN, "true", 0, 1, "", true,
      "Whether a dead letter has the key and the value of its record."},
     {"streams.assignment.interval.ms", "group.streams.assignment.interval.ms", TOPIC_CONFIG_INT,
      "1000", 0, INT32_MAX, "", true, "Least time between two assignments of the streams group."},
@@ -54,12 +57,16 @@ const struct topic_config_row group_config_rows[GROUP_CONFIG_KEYS] = {
     {"errors.deadletterqueue.topic.name", "", TOPIC_CONFIG_STRING, "", 0, 0, "", true,
      "Topic for the records that the share group rejects or gives up; empty: none."},
     {"share.auto.offset.reset", "", TOPIC_CONFIG_STRING, "latest", 0, 0, "", true,
-     "Where the share group begins in a new partition: latest, earliest, or by_duration:PT1H."},
-    {"share.isolation.level", "", TOPIC_CONFIG_STRING, "read_uncommitted", 0, 0,
+     "Where the share group begins in a new partition: latest, earliest, by_duration:PT1H, or "
+     "by_timestamp: with milliseconds since 1970. Any other config of a share group sets the last "
+     "form to the present time, unless this config has a value."},
+    {"share.isolation.level", "", TOPIC_CONFIG_STRING, "read_committed", 0, 0,
      "read_committed,read_uncommitted", true,
      "Whether the share group gets the records of open and aborted transactions."},
     {"share.ordering", "", TOPIC_CONFIG_STRING, "none", 0, 0, "none,key", true,
      "With key, a record waits until the earlier records of its key are finished."},
+    {"share.give.up.action", "", TOPIC_CONFIG_STRING, "park", 0, 0, "park,drop", true,
+     "What becomes of a record that is rejected or out of attempts, without a dead-letter topic."},
 };
 
 enum group_config_key group_config_key_of(struct wire_string name)
@@ -73,6 +80,9 @@ enum group_config_key group_config_key_of(struct wire_string name)
 
 int16_t group_config_level(enum group_config_key key)
 {
+    if (key == GROUP_CONFIG_SHARE_GRACE || key == GROUP_CONFIG_SHARE_GIVE_UP) {
+        return CLUSTER_LEVEL_SAFE_DEFAULTS;
+    }
     if (key == GROUP_CONFIG_SHARE_ORDERING) {
         return CLUSTER_LEVEL_SHARE_LOCKS;
     }
@@ -101,11 +111,11 @@ static bool take(struct wire_string *text, char upper)
 }
 
 /* Returns the number of digits. */
-static int take_number(struct wire_string *text, int64_t *number)
+static int take_number(struct wire_string *text, int digits_max, int64_t *number)
 {
     int digits = 0;
-    for (*number = 0; digits < DURATION_DIGITS_MAX && text->length > 0 && text->data[0] >= '0' &&
-                      text->data[0] <= '9';
+    for (*number = 0;
+         digits < digits_max && text->length > 0 && text->data[0] >= '0' && text->data[0] <= '9';
          digits++) {
         *number = *number * 10 + (text->data[0] - '0');
         *text = (struct wire_string){text->data + 1, text->length - 1};
@@ -119,11 +129,11 @@ static bool take_part(struct wire_string *text, char unit, int64_t unit_ms, int6
     struct wire_string rest = *text;
     int64_t whole = 0;
     int64_t fraction_ms = 0;
-    if (take_number(&rest, &whole) == 0) {
+    if (take_number(&rest, DURATION_DIGITS_MAX, &whole) == 0) {
         return false;
     }
     if (unit == 'S' && take(&rest, '.')) {
-        int digits = take_number(&rest, &fraction_ms);
+        int digits = take_number(&rest, DURATION_DIGITS_MAX, &fraction_ms);
         for (fraction_ms *= 1000; digits > 0; digits--) {
             fraction_ms /= 10;
         }
@@ -153,14 +163,26 @@ static bool read_duration(struct wire_string text, int64_t *duration_ms)
 
 /* ---- Texts ---- */
 
-static bool read_offset_reset(struct wire_string text, enum group_offset_reset *reset,
-                              int64_t *duration_ms)
+static bool take_prefix(struct wire_string *text, const char *prefix)
 {
-    const int32_t prefix = sizeof BY_DURATION - 1;
-    if (text.length >= prefix && memcmp(text.data, BY_DURATION, (size_t)prefix) == 0) {
+    int32_t length = (int32_t)strlen(prefix);
+    if (text->length < length || memcmp(text->data, prefix, (size_t)length) != 0) {
+        return false;
+    }
+    *text = (struct wire_string){text->data + length, text->length - length};
+    return true;
+}
+
+static bool read_offset_reset(struct wire_string text, enum group_offset_reset *reset,
+                              int64_t *time_ms)
+{
+    if (take_prefix(&text, BY_DURATION)) {
         *reset = GROUP_OFFSET_RESET_BY_DURATION;
-        return read_duration((struct wire_string){text.data + prefix, text.length - prefix},
-                             duration_ms);
+        return read_duration(text, time_ms);
+    }
+    if (take_prefix(&text, GROUP_OFFSET_RESET_TIMESTAMP_PREFIX)) {
+        *reset = GROUP_OFFSET_RESET_BY_TIMESTAMP;
+        return take_number(&text, TIMESTAMP_DIGITS_MAX, time_ms) > 0 && text.length == 0;
     }
     bool is_earliest = wire_string_equal(text, "earliest");
     *reset = is_earliest ? GROUP_OFFSET_RESET_EARLIEST : GROUP_OFFSET_RESET_LATEST;
@@ -170,12 +192,14 @@ static bool read_offset_reset(struct wire_string text, enum group_offset_reset *
 const char *group_config_text_error(enum group_config_key key, struct wire_string text)
 {
     enum group_offset_reset reset;
-    int64_t duration_ms;
+    int64_t time_ms;
     if (text.length > GROUP_CONFIG_TEXT_BYTES_MAX) {
         return "the value is too long";
     }
-    if (key == GROUP_CONFIG_SHARE_OFFSET_RESET && !read_offset_reset(text, &reset, &duration_ms)) {
-        return "give latest, earliest, or by_duration: with a duration such as PT30M";
+    if (key == GROUP_CONFIG_SHARE_OFFSET_RESET && !read_offset_reset(text, &reset, &time_ms)) {
+        return "give latest, earliest, by_duration: with a duration such as PT30M, or "
+               "by_timestamp: "
+               "with milliseconds since 1970";
     }
     if (key != GROUP_CONFIG_DEAD_LETTER_TOPIC || text.length == 0) {
         return NULL;
@@ -187,11 +211,11 @@ const char *group_config_text_error(enum group_config_key key, struct wire_strin
 }
 
 enum group_offset_reset group_config_offset_reset(const struct group_config *config,
-                                                  int64_t *duration_ms)
+                                                  int64_t *time_ms)
 {
     enum group_offset_reset reset;
     bool is_valid = read_offset_reset(group_config_text(config, GROUP_CONFIG_SHARE_OFFSET_RESET),
-                                      &reset, duration_ms);
+                                      &reset, time_ms);
     ensure(is_valid);
     return reset;
 }
@@ -205,4 +229,9 @@ bool group_config_reads_committed(const struct group_config *config)
 bool group_config_orders_keys(const struct group_config *config)
 {
     return wire_string_equal(group_config_text(config, GROUP_CONFIG_SHARE_ORDERING), "key");
+}
+
+bool group_config_drops_given_up(const struct group_config *config)
+{
+    return wire_string_equal(group_config_text(config, GROUP_CONFIG_SHARE_GIVE_UP), "drop");
 }

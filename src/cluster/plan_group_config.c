@@ -9,6 +9,7 @@
 #include "cluster/metadata.h"
 #include "cluster/plan.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -142,13 +143,66 @@ static bool check_heartbeat(const struct group_config *config, enum group_config
     return false;
 }
 
-static bool alter_all(struct altered *altered, const struct group_config_request *request,
-                      struct cluster_problem *problem)
+static bool starts_by_timestamp(const struct group_config *config)
+{
+    int64_t time_ms = 0;
+    return group_config_offset_reset(config, &time_ms) == GROUP_OFFSET_RESET_BY_TIMESTAMP;
+}
+
+/* Returns true when a config besides share.auto.offset.reset shows the group to be a queue. */
+static bool has_queue_configs(const struct group_config *config)
+{
+    for (enum group_config_key key = 0; key < GROUP_CONFIG_KEYS; key++) {
+        const char *name = group_config_rows[key].name;
+        if (config->is_set[key] && key != GROUP_CONFIG_SHARE_OFFSET_RESET &&
+            (text_begins_with(name, "share.") || text_begins_with(name, "errors."))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A queue begins where it was configured, so it gets the jobs that are written before its first
+ * worker starts.  The time is an ordinary value of share.auto.offset.reset, which operators see and
+ * back-ups carry.  It comes with the queue's first config and goes with its last one. */
+static void settle_start(struct altered *altered, const struct group_config *before,
+                         int64_t wall_ms)
+{
+    const enum group_config_key key = GROUP_CONFIG_SHARE_OFFSET_RESET;
+    struct group_config *config = &altered->config;
+    if (!has_queue_configs(config)) {
+        if (has_queue_configs(before) && starts_by_timestamp(config)) {
+            altered->is_named[key] = true;
+            config->is_set[key] = false;
+        }
+    } else if (!config->is_set[key] && starts_by_timestamp(before)) {
+        altered->is_named[key] = false; /* AlterConfigs replaces all configs, but keeps this one */
+        config->is_set[key] = true;
+    } else if (!config->is_set[key]) {
+        char *text = altered->texts[key - GROUP_CONFIG_FIRST_TEXT];
+        snprintf(text, GROUP_CONFIG_TEXT_BYTES_MAX, GROUP_OFFSET_RESET_TIMESTAMP_PREFIX "%" PRId64,
+                 wall_ms);
+        config->texts[key - GROUP_CONFIG_FIRST_TEXT] = wire_string_from(text);
+        altered->is_named[key] = true;
+        config->is_set[key] = true;
+    }
+}
+
+static bool alter_all(struct altered *altered, const struct group_config *before,
+                      const struct group_config_request *request, struct cluster_problem *problem)
 {
     for (size_t i = 0; i < request->alteration_count; i++) {
         if (!alter(altered, &request->alterations[i], &request->bounds, problem)) {
             return false;
         }
+    }
+    bool names_start = altered->is_named[GROUP_CONFIG_SHARE_OFFSET_RESET];
+    if (altered->level < CLUSTER_LEVEL_SAFE_DEFAULTS && starts_by_timestamp(&altered->config)) {
+        plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
+                    GROUP_OFFSET_RESET_TIMESTAMP_PREFIX
+                    " needs flotilla.version %d: run flotilla cluster upgrade",
+                    CLUSTER_LEVEL_SAFE_DEFAULTS);
+        return false;
     }
     for (enum group_config_key key = 0; key < GROUP_CONFIG_KEYS; key++) {
         if (request->replaces && !altered->is_named[key] &&
@@ -156,6 +210,9 @@ static bool alter_all(struct altered *altered, const struct group_config_request
             altered->is_named[key] = true;
             altered->config.is_set[key] = false;
         }
+    }
+    if (!names_start && altered->level >= CLUSTER_LEVEL_SAFE_DEFAULTS) {
+        settle_start(altered, before, request->wall_ms);
     }
     return check_heartbeat(&altered->config, GROUP_CONFIG_HEARTBEAT_INTERVAL,
                            GROUP_CONFIG_SESSION_TIMEOUT, &request->bounds, problem) &&
@@ -180,10 +237,10 @@ void cluster_plan_alter_group_config(const struct cluster_metadata *metadata,
                     "a group with configs needs an id of 1 to %d bytes", GROUP_CONFIG_ID_BYTES_MAX);
         return;
     }
-    struct altered altered = {.config = *cluster_group_config(metadata, request->group_id),
-                              .level = level};
+    const struct group_config *before = cluster_group_config(metadata, request->group_id);
+    struct altered altered = {.config = *before, .level = level};
     altered.config.group_id = request->group_id;
-    if (!alter_all(&altered, request, problem)) {
+    if (!alter_all(&altered, before, request, problem)) {
         return;
     }
     if (!group_configs_can_add(metadata, &altered.config)) {

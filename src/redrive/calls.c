@@ -5,7 +5,6 @@
 #include "redrive/names.h"
 #include "redrive/run.h"
 #include "wire/describe_configs.h"
-#include "wire/describe_share_group_offsets.h"
 #include "wire/list_offsets.h"
 
 #include <stdarg.h>
@@ -13,7 +12,7 @@
 #include <strings.h>
 
 #define DESCRIBE_CONFIGS_VERSION 4
-#define DESCRIBE_SHARE_GROUP_OFFSETS_VERSION 0
+#define DESCRIBE_SHARE_GROUP_OFFSETS_VERSION 1
 #define LIST_OFFSETS_VERSION 6
 #define RESOURCE_TOPIC 2
 #define RESOURCE_GROUP 32
@@ -175,30 +174,38 @@ static struct run_topic *make_topic(struct run *run, const char *name, struct uu
     return topic;
 }
 
-static bool load_topics(struct run *run)
+bool run_describe_queue(struct run *run, struct describe_share_group_offsets_response_group *found)
 {
     const struct redrive_route route = {.group = run->order->queue};
     struct describe_share_group_offsets_request_group group = {
         .group_id = wire_string_from(route.group), .topics_count = -1};
-    const struct describe_share_group_offsets_request request = {.groups = &group,
-                                                                 .groups_count = 1};
+    const struct describe_share_group_offsets_request request = {
+        .groups = &group, .groups_count = 1, .with_progress = true};
     struct describe_share_group_offsets_response response;
-    struct describe_share_group_offsets_response_group found = {0};
     int64_t deadline_ms = 0;
     do {
         if (RUN_CALL(run, route, describe_share_group_offsets, DESCRIBE_SHARE_GROUP_OFFSETS,
                      &request, &response) &&
             response.groups_count == 1) {
-            found = *response.groups;
-            run->error = found.error_code;
+            *found = *response.groups;
+            run->error = found->error_code;
         }
     } while (run_retries(run, &deadline_ms));
-    for (int32_t i = 0; run->error == WIRE_ERROR_NONE && i < found.topics_count; i++) {
+    return run_check(run, route.group);
+}
+
+static bool load_topics(struct run *run)
+{
+    struct describe_share_group_offsets_response_group found = {0};
+    if (!run_describe_queue(run, &found)) {
+        return false;
+    }
+    for (int32_t i = 0; i < found.topics_count; i++) {
         const char *name = run_copy_text(run, found.topics[i].topic_name);
         map_put_bytes(&run->topics, name, strlen(name),
                       make_topic(run, name, found.topics[i].topic_id));
     }
-    return run_check(run, route.group);
+    return true;
 }
 
 /* Sets run->error, and returns "" without a value. */
@@ -246,11 +253,16 @@ static bool check_not_forwarded(struct run *run, const char *letters)
            run->error == WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION || run_check(run, letters);
 }
 
-struct run_topic *run_load_queue(struct run *run)
+bool run_find_letter_topic(struct run *run, const char **name)
 {
-    const char *name = load_config(run, RESOURCE_GROUP, run->order->queue, REDRIVE_TOPIC_CONFIG);
-    snprintf(run->result->topic, sizeof run->result->topic, "%s", name);
-    if (!run_check(run, run->order->queue) || !load_topics(run)) {
+    *name = load_config(run, RESOURCE_GROUP, run->order->queue, REDRIVE_TOPIC_CONFIG);
+    snprintf(run->result->topic, sizeof run->result->topic, "%s", *name);
+    return run_check(run, run->order->queue);
+}
+
+struct run_topic *run_load_queue(struct run *run, const char *name)
+{
+    if (!load_topics(run)) {
         return NULL;
     }
     if (*name == 0) {
@@ -270,6 +282,5 @@ struct run_topic *run_load_queue(struct run *run)
             return NULL;
         }
     }
-    bool is_peek = run->order->is_dry_run && run->host->show != NULL;
-    return is_peek || check_not_forwarded(run, name) ? letters : NULL;
+    return run_is_peek(run) || check_not_forwarded(run, name) ? letters : NULL;
 }

@@ -1,6 +1,7 @@
 redrive_sources = files(
   'calls.c',
   'letters.c',
+  'parked.c',
   'place.c',
   'reader.c',
   'redrive.c',

@@ -148,7 +148,14 @@ static bool redrive_queue(struct run *run)
     if (strlen(run->group) > INT16_MAX) {
         return run_fail(run, WIRE_ERROR_INVALID_GROUP_ID, "the name of the queue is too long");
     }
-    struct run_topic *letters = run_load_queue(run);
+    const char *name = NULL;
+    if (!run_find_letter_topic(run, &name)) {
+        return false;
+    }
+    if (*name == 0 && !run_is_peek(run)) {
+        return run_release_parked(run);
+    }
+    struct run_topic *letters = run_load_queue(run, name);
     bool is_good = letters != NULL && (run->order->is_dry_run || run_join(run));
     for (int32_t i = 0; is_good && i < letters->count && !run->result->has_more; i++) {
         run->letters = &letters->partitions[i];

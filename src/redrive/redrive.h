@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * redrive.h -- sends each dead letter of a queue back to its partition once.
+ * redrive.h -- gives the parked jobs of a queue new attempts, or sends each of its dead letters
+ * back to its partition once.
  *
  * A redrive is a Kafka client, whose requests the tool or the admin port carries.  It uses no
  * transaction, which would need a further right and show aborted jobs to most queues.
@@ -77,6 +78,7 @@ struct redrive_order {
 
 struct redrive_result {
     char topic[REDRIVE_TOPIC_SIZE]; /* of the letters; "": none is known */
+    long long released;             /* parked jobs, which only a queue without such a topic has */
     long long sent;
     long long skipped;
     long long repeated;    /* letters that equal an earlier one */

@@ -13,6 +13,7 @@
 #include "base/map.h"
 #include "base/uuid.h"
 #include "redrive/redrive.h"
+#include "wire/describe_share_group_offsets.h"
 
 #define RUN_RESPONSES_MAX 256
 #define RUN_RECENT_MAX 16384
@@ -123,6 +124,12 @@ struct run {
     int16_t epoch; /* of the last batch; 0: there is no producer id */
 };
 
+/* Returns true when the run only lists the dead letters. */
+static inline bool run_is_peek(const struct run *run)
+{
+    return run->order->is_dry_run && run->host->show != NULL;
+}
+
 static inline int64_t run_min(int64_t left, int64_t right)
 {
     return left < right ? left : right;
@@ -156,8 +163,16 @@ struct redrive_route run_leader_of(const struct run_partition *partition);
 bool run_list_range(struct run *run, struct run_partition *partition);
 /* Fails for a topic that the user may not describe, and that the queue may thus read unseen. */
 bool run_check_visible(struct run *run, struct wire_string topic);
+/* Describes the queue; the description is valid until the next request. */
+bool run_describe_queue(struct run *run, struct describe_share_group_offsets_response_group *found);
+/* Sets *name to the queue's dead-letter topic, or to "". */
+bool run_find_letter_topic(struct run *run, const char **name);
 /* Loads the topics of the queue.  Returns its dead-letter topic, or NULL. */
-struct run_topic *run_load_queue(struct run *run);
+struct run_topic *run_load_queue(struct run *run, const char *name);
+
+/* ---- parked.c ---- */
+
+bool run_release_parked(struct run *run);
 
 /* ---- place.c ---- */
 

@@ -38,6 +38,14 @@ void share_deferred_clear(struct share_deferred *deferred)
     *deferred = (struct share_deferred){0};
 }
 
+static struct share_deferred_list *add_list(struct share_deferred *deferred,
+                                            struct share_deferred_kind kind)
+{
+    array_reserve(deferred->lists, deferred->list_capacity, deferred->list_count + 1);
+    deferred->lists[deferred->list_count] = (struct share_deferred_list){.kind = kind};
+    return &deferred->lists[deferred->list_count++];
+}
+
 struct share_deferred_list *share_deferred_list(struct share_deferred *deferred,
                                                 struct share_deferred_kind kind)
 {
@@ -48,12 +56,10 @@ struct share_deferred_list *share_deferred_list(struct share_deferred *deferred,
             return &deferred->lists[i];
         }
     }
-    if (deferred->list_count == SHARE_DEFERRED_LISTS_MAX) {
+    if (deferred->list_count >= SHARE_DEFERRED_LISTS_MAX && kind.delivery_count > 0) {
         return NULL;
     }
-    array_reserve(deferred->lists, deferred->list_capacity, deferred->list_count + 1);
-    deferred->lists[deferred->list_count] = (struct share_deferred_list){.kind = kind};
-    return &deferred->lists[deferred->list_count++];
+    return add_list(deferred, kind);
 }
 
 void share_deferred_add(struct share_deferred *deferred, struct share_deferred_list *list,
@@ -86,12 +92,13 @@ int64_t share_deferred_take(struct share_deferred *deferred, struct share_deferr
     return offset;
 }
 
-int64_t share_deferred_lowest_offset(const struct share_deferred *deferred)
+int64_t share_deferred_lowest_offset(const struct share_deferred *deferred, bool with_archiving)
 {
     int64_t lowest = INT64_MAX;
     for (uint32_t i = 0; i < deferred->list_count; i++) {
         const struct share_failures *minima = &deferred->lists[i].minima;
-        if (minima->first < minima->end && minima->at[minima->first].offset < lowest) {
+        if ((with_archiving || !deferred->lists[i].kind.is_archiving) &&
+            minima->first < minima->end && minima->at[minima->first].offset < lowest) {
             lowest = minima->at[minima->first].offset;
         }
     }
@@ -103,7 +110,7 @@ void share_deferred_keep(struct share_deferred *deferred, int64_t first_offset, 
     struct share_deferred kept = {0};
     for (uint32_t i = 0; i < deferred->list_count; i++) {
         const struct share_failures *records = &deferred->lists[i].records;
-        struct share_deferred_list *list = share_deferred_list(&kept, deferred->lists[i].kind);
+        struct share_deferred_list *list = add_list(&kept, deferred->lists[i].kind);
         for (uint32_t j = records->first; j < records->end; j++) {
             if (records->at[j].offset >= first_offset && records->at[j].offset < end_offset) {
                 share_deferred_add(&kept, list, records->at[j]);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * deferred.h -- the failed records of a share-partition that wait outside its window: for the end
- * of their back-off, or for their dead-letter topic.
+ * of their back-off, for their dead-letter topic, or parked for an operator.
  *
  * Records with the same state and delivery count wait equally long, so each such list is a FIFO.
  * The cost of a change therefore does not grow with the number of waiting records.  The stored form
@@ -61,16 +61,16 @@ static inline uint32_t share_deferred_length(const struct share_deferred_list *l
 }
 
 void share_deferred_clear(struct share_deferred *deferred);
-/* Finds or adds a list, which is valid until the next call.  Returns NULL when there are too many.
- */
+/* Finds or adds a list, which is valid until the next call.  Returns NULL when there are too many,
+ * but never for the delivery count 0, which unparked records have. */
 struct share_deferred_list *share_deferred_list(struct share_deferred *deferred,
                                                 struct share_deferred_kind kind);
 void share_deferred_add(struct share_deferred *deferred, struct share_deferred_list *list,
                         struct share_failure failure);
 /* Removes the first record of the list, and returns its offset. */
 int64_t share_deferred_take(struct share_deferred *deferred, struct share_deferred_list *list);
-/* Returns INT64_MAX without records. */
-int64_t share_deferred_lowest_offset(const struct share_deferred *deferred);
+/* Returns INT64_MAX without records.  with_archiving: the records that are given up count too. */
+int64_t share_deferred_lowest_offset(const struct share_deferred *deferred, bool with_archiving);
 /* Forgets all other offsets, and the checkpoint. */
 void share_deferred_keep(struct share_deferred *deferred, int64_t first_offset, int64_t end_offset);
 

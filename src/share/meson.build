@@ -1,5 +1,6 @@
 share_sources = files(
   'deferred.c',
+  'hold.c',
   'outcome.c',
   'records.c',
   'table.c',
@@ -7,6 +8,7 @@ share_sources = files(
   'window_codec.c',
   'window_deferral.c',
   'window_order.c',
+  'window_parking.c',
 )
 share_library = static_library('share', share_sources,
   include_directories: source_include,

@@ -23,6 +23,10 @@ const char *share_obstacle_text(int obstacle)
             "the leader cannot store the state: check the partitions of __share_group_state",
         [SHARE_OBSTACLE_TOO_MANY_RETRIES] =
             "records in back-off fill the window: mend workers, or lower share.retry.backoff.ms",
+        [SHARE_OBSTACLE_TOO_MANY_PARKED] =
+            "parked records fill the window: mend workers, and run flotilla queue redrive",
+        [SHARE_OBSTACLE_LETTER_TOO_LARGE] =
+            "dead letters of more than 16 MiB wait: raise max.message.bytes of their topic",
     };
     return obstacle >= 0 && obstacle < SHARE_OBSTACLES ? texts[obstacle]
                                                        : "records wait: see the leader's log";

@@ -14,7 +14,7 @@
 enum share_outcome {
     SHARE_ACCEPTED,
     SHARE_DEAD_LETTER,
-    SHARE_DROPPED_ATTEMPTS,  /* rejected or out of attempts, without a dead-letter topic */
+    SHARE_DROPPED_ATTEMPTS,  /* rejected or out of attempts, with share.give.up.action=drop */
     SHARE_DROPPED_RETENTION, /* or DeleteRecords */
     SHARE_DROPPED_COMPACTION,
     SHARE_SKIPPED, /* a marker or an aborted record, and so no job */
@@ -36,6 +36,8 @@ enum share_obstacle {
     SHARE_OBSTACLE_UNREADABLE,
     SHARE_OBSTACLE_STATE_NOT_STORED,
     SHARE_OBSTACLE_TOO_MANY_RETRIES,
+    SHARE_OBSTACLE_TOO_MANY_PARKED,
+    SHARE_OBSTACLE_LETTER_TOO_LARGE,
     SHARE_OBSTACLES
 };
 

@@ -9,8 +9,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "share/window_codec.h"
-
-#include <stdlib.h>
+#include "share/window_pass.h"
 
 #define KEY_VERSION 0
 #define CHECKPOINT_KEY_VERSION 10000
@@ -163,12 +162,6 @@ bool share_state_decode(share_state *state, struct wire_bytes bytes, struct aren
            has_valid_batches(state);
 }
 
-static int compare_offsets(const void *left, const void *right)
-{
-    return (*(const int64_t *)left > *(const int64_t *)right) -
-           (*(const int64_t *)left < *(const int64_t *)right);
-}
-
 static bool has_distinct_offsets(const struct share_window *window)
 {
     const struct share_ranges *ranges = &window->ranges;
@@ -180,7 +173,7 @@ static bool has_distinct_offsets(const struct share_window *window)
             offsets[count++] = records->at[j].offset;
         }
     }
-    qsort(offsets, count, sizeof *offsets, compare_offsets);
+    window_sort_offsets(offsets, count);
     bool are_distinct = true;
     for (size_t i = 0, place = 0; are_distinct && i < count; i++) {
         while (place < ranges->count && ranges->at[place].end_offset <= offsets[i]) {

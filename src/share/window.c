@@ -138,7 +138,7 @@ static bool end_inherited_lock(struct share_window *window, struct share_range *
 static bool fail(struct share_window *window, struct share_range *range, bool is_rejected)
 {
     bool is_dead = is_rejected || range->delivery_count >= window->rules.delivery_count_limit;
-    if (is_dead && !window->rules.has_dead_letters) {
+    if (is_dead && window->rules.give_up == SHARE_GIVE_UP_DROPS) {
         return finish(window, length_of(range), SHARE_DROPPED_ATTEMPTS);
     }
     range->state = is_dead ? SHARE_ARCHIVING : SHARE_AVAILABLE;
@@ -276,7 +276,7 @@ void share_window_truncate(struct share_window *window, int64_t end_offset)
 int64_t share_window_start_offset(const struct share_window *window)
 {
     return lower(window->ranges.count > 0 ? window->ranges.at[0].first_offset : window->end_offset,
-                 share_deferred_lowest_offset(&window->deferred));
+                 share_deferred_lowest_offset(&window->deferred, true));
 }
 
 int64_t share_window_lag(const struct share_window *window, int64_t high_watermark)

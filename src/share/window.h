@@ -6,7 +6,10 @@
  *     new --> ACQUIRED --> finished
  *              ^    | \
  *              |    v  `--> ARCHIVING --> finished
- *            AVAILABLE
+ *            AVAILABLE <------'
+ *
+ * ARCHIVING records are given up: a member has rejected them, or their attempts are used up.  With
+ * SHARE_GIVE_UP_PARKS they stay in this state, until share_window_unpark() gives them new attempts.
  *
  * The window lists unfinished records alone.  Every other offset below end_offset is finished or
  * deferred (deferred.h), so a slow record costs one range and stops nobody.
@@ -33,6 +36,9 @@
 /* Bounds the memory and the stored state, also when a large batch passes rules.unfinished_max. */
 #define SHARE_UNFINISHED_MAX 16384
 
+/* The fate of a record that is given up. */
+enum share_give_up { SHARE_GIVE_UP_PARKS, SHARE_GIVE_UP_WRITES_LETTER, SHARE_GIVE_UP_DROPS };
+
 struct share_rules {
     int32_t lock_ms;
     int32_t delivery_count_limit;
@@ -40,7 +46,7 @@ struct share_rules {
     int32_t backoff_ms; /* before the second attempt; 0: none */
     int32_t backoff_max_ms;
     int32_t deferred_max; /* 0 without stores_locks */
-    bool has_dead_letters;
+    enum share_give_up give_up;
     bool stores_locks; /* an acquisition raises the version */
     bool orders_keys;  /* needs stores_locks */
 };
@@ -131,6 +137,10 @@ void share_window_truncate(struct share_window *window, int64_t end_offset);
 
 int64_t share_window_start_offset(const struct share_window *window);
 int64_t share_window_lag(const struct share_window *window, int64_t high_watermark);
+/* Returns the first unfinished offset that is not parked, or the next one to come. */
+int64_t share_window_first_unparked(const struct share_window *window);
+/* Returns the number of parked records.  The lag and counts.archiving include them. */
+int64_t share_window_parked(const struct share_window *window);
 /* Returns the counts with the deferred records. */
 struct share_counts share_window_counts(const struct share_window *window);
 /* Returns how many more records the window takes; may be negative. */
@@ -218,6 +228,9 @@ enum wire_error share_window_acknowledge(struct share_window *window, struct sha
 void share_window_release(struct share_window *window, uint64_t owner);
 /* Ends the inherited locks of all other members.  The attempt does not count. */
 void share_window_keep_members(struct share_window *window, const uint64_t *members, size_t count);
+
+/* Gives up to count_max parked records all their attempts again.  Returns their number. */
+int64_t share_window_unpark(struct share_window *window, int64_t count_max);
 
 /* ---- Dead letters ---- */
 

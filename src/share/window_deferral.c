@@ -25,7 +25,7 @@ struct share_counts share_window_counts(const struct share_window *window)
 /* A changed back-off applies at once. */
 static int64_t due_ms_of(const struct share_window *window, const struct share_deferred_list *list)
 {
-    if (share_deferred_length(list) == 0) {
+    if (share_deferred_length(list) == 0 || (list->kind.is_archiving && window_parks(window))) {
         return INT64_MAX;
     }
     return list->records.at[list->records.first].time_ms +
@@ -46,14 +46,16 @@ int64_t share_window_next_ms(const struct share_window *window)
 /* ---- Out of the window ---- */
 
 /* With the order of keys a record in back-off stays, because it blocks its key.  A saved archiving
- * record stays, because its letter may be under way. */
+ * record stays, because its letter may be under way.  Parked records all leave, so that they add
+ * nothing to the cost of a change. */
 static bool defer(struct share_window *window, struct share_range *range, void *context)
 {
     int64_t *excess_letters = context;
     int64_t count = window->rules.deferred_max - window->deferred.count;
     bool is_archiving = range->state == SHARE_ARCHIVING;
-    bool waits = range->due_ms != 0 &&
-                 (is_archiving || (range->state == SHARE_AVAILABLE && !window->rules.orders_keys));
+    bool waits = is_archiving ? range->due_ms != 0 || window_parks(window)
+                              : range->due_ms != 0 && range->state == SHARE_AVAILABLE &&
+                                    !window->rules.orders_keys;
     if (!waits) {
         count = is_archiving && range->version > window->saved_version
                     ? lower(count, *excess_letters)
@@ -140,8 +142,8 @@ static bool recall(struct share_window *window)
     int64_t room = SHARE_UNFINISHED_MAX - counts->unfinished;
     /* New records need room for their turn. */
     int64_t due_max = lower(RETRIES_MAX, (window->rules.unfinished_max + 1) / 2);
-    int64_t retries = lower(due_max, window->rules.unfinished_max - counts->acquired) -
-                      (counts->retrying - counts->backing_off);
+    int64_t due = counts->unfinished - counts->acquired - counts->archiving - counts->backing_off;
+    int64_t retries = lower(due_max, window->rules.unfinished_max - counts->acquired) - due;
     int64_t count = take_due(window, false,
                              lower(room, window->rules.orders_keys ? RETRIES_MAX : retries), taken);
     count += take_due(window, true, lower(room - count, SHARE_LETTERS_MAX - counts->archiving),
@@ -166,7 +168,7 @@ static bool recall(struct share_window *window)
 void window_defer_and_recall(struct share_window *window)
 {
     const struct share_counts *counts = &window->counts;
-    int64_t excess_letters = counts->archiving - SHARE_LETTERS_MAX;
+    int64_t excess_letters = counts->archiving - (window_parks(window) ? 0 : SHARE_LETTERS_MAX);
     if (window->deferred.count < window->rules.deferred_max &&
         (excess_letters > 0 || counts->postponed > 0 ||
          (counts->backing_off > 0 && !window->rules.orders_keys))) {

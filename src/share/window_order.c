@@ -4,7 +4,8 @@
  * and marks the first unfinished record of each key.
  *
  * Keys are not stored.  A new leader reads them again, and a record whose key is unread blocks all
- * later ones.  An archiving record blocks none, because no member gets it again.
+ * later ones.  An archiving record blocks none.  When a parked one gets new attempts, a later
+ * record of its key may be held already, and then goes first.
  *
  * Locality: the owner of the window.
  */
@@ -45,6 +46,11 @@ static void mark(struct share_ranges *ranges, struct share_order *order)
     memset(set.places, 0, (set.mask + 1) * sizeof set.places[0]);
     order->ready_count = 0;
     order->unread_offset = -1;
+    for (uint32_t i = 0; i < ranges->count; i++) {
+        if (ranges->at[i].state == SHARE_ACQUIRED && ranges->at[i].key >= SHARE_KEY_HASH_MIN) {
+            (void)add_key(&set, ranges->at, i);
+        }
+    }
     for (uint32_t i = 0; i < ranges->count; i++) {
         struct share_range *range = &ranges->at[i];
         if (range->state == SHARE_ARCHIVING) {

@@ -11,6 +11,8 @@
 
 #include "share/window.h"
 
+#include <stdlib.h>
+
 #define WINDOW_EVERYTHING ((struct share_span){0, INT64_MAX})
 #define WINDOW_POSTPONED_MS 1000
 
@@ -27,6 +29,22 @@ static inline int64_t length_of(const struct share_range *range)
 static inline void shorten(struct share_range *range, int64_t length)
 {
     range->end_offset = range->first_offset + lower(length, length_of(range));
+}
+
+static inline int window_compare_offsets(const void *left, const void *right)
+{
+    return (*(const int64_t *)left > *(const int64_t *)right) -
+           (*(const int64_t *)left < *(const int64_t *)right);
+}
+
+static inline void window_sort_offsets(int64_t *offsets, size_t count)
+{
+    qsort(offsets, count, sizeof *offsets, window_compare_offsets);
+}
+
+static inline bool window_parks(const struct share_window *window)
+{
+    return window->rules.give_up == SHARE_GIVE_UP_PARKS;
 }
 
 /* ---- window.c ---- */

@@ -37,7 +37,8 @@ class Queue:
             {"topicName": self.name, "partitions": [{"partitionIndex": partition, "startOffset": offset}]}]}
 
     def begin(self, **configs: str) -> "Queue":
-        """Sets configs, and lets the group begin at offset 0."""
+        """Sets configs, and lets the group begin at offset 0. Flotilla's retries come at once, as Kafka's do."""
+        configs |= {"share_auto_offset_reset": "latest"} | ({"share_retry_backoff_ms": "0"} if self.side.name == "Flotilla" else {})
         rows = [{"name": key.replace("_", "."), "value": value} for key, value in configs.items()]
         resource = {"resourceType": GROUP_RESOURCE, "resourceName": self.name}
         self.side.send("INCREMENTAL_ALTER_CONFIGS", 1, resources=[{**resource, "configs": rows}])

@@ -361,6 +361,19 @@ def test_a_queue_shows_its_obstacle_configs_and_dead_letters_and_redrives(browse
     browser.sees("Unfinished messages\n2")
 
 
+def test_a_queue_shows_its_parked_jobs_and_releases_them(browser, make_cluster):
+    cluster = make_cluster(size=1, tls=False, console_open_changes="true", share_topic_partitions=1).start()
+    cluster.create_topic("jobs")
+    cluster.tool("queue", "configure", "workers", "share.auto.offset.reset=earliest")
+    cluster.tool("produce", "jobs", stdin="a\nb\n")
+    cluster.tool("consume", "jobs", "--share", "workers", "-n", 2, "--acknowledge", "reject")
+    browser.open(cluster.brokers[1], "queues?name=workers", "Parked\n2")
+    check_page(browser)
+    submit(browser, "Redrive", "Redrive", count=1)
+    browser.sees("Released 1 job. More are left.")
+    browser.sees("Parked\n1")
+
+
 def test_a_trial_broker_configures_extends_and_deletes_a_topic(browser, trial):
     browser.open(trial.brokers[1], "topics", "Create topic")
     submit(browser, "Create topic", "Create topic", name="draft", partitions=1)

@@ -14,12 +14,12 @@ GROUP_RESOURCE = 32
 
 
 class Queue:
-    """A topic and a share group of the same name."""
+    """A topic and a share group of the same name. Unless a test says otherwise, a released job comes again at once."""
 
     def __init__(self, brokers, name, partitions=1, **configs):
         self.brokers, self.name, self.partitions = brokers, name, partitions
         self.id = create_topic(brokers, name, partitions)
-        self.configure(**{"share_auto_offset_reset": "earliest", **configs})
+        self.configure(**{"share_auto_offset_reset": "earliest", "share_retry_backoff_ms": 0, **configs})
 
     @classmethod
     def existing(cls, brokers, name):

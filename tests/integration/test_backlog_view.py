@@ -42,7 +42,7 @@ def wait_until_told(cluster, prefix, **values):
 
 
 def test_a_queue_has_whole_figures_or_none_through_a_kill(cluster):
-    queue = make_queue(cluster, 3)
+    queue = make_queue(cluster, 3, share_give_up_action="drop")
     worker = queue.worker()
     assert worker.take() == [(0, 9, 1)]
     assert worker.acknowledge((0, 3, ACCEPT), (4, 4, REJECT), (5, 6, RELEASE)) == 0

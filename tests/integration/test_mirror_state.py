@@ -182,7 +182,9 @@ def test_no_reset_is_passed_over_in_silence(pair):
     assert pair.shell("flotilla consume resets --share reset-queue --count 2") == "b\nc\n"
     wait_for(lambda: "the queue reset-queue is ahead" in said(pair, "run --exit resets"), "the worker to leave")
     assert queue_starts(pair.target, "reset-queue") == [3]
-    pair.source.tool("queue", "configure", "reset-queue", "share.isolation.level=read_committed")
+    pair.source.tool("queue", "configure", "reset-queue", "share.isolation.level=read_uncommitted",
+                     "share.auto.offset.reset=latest")
+    pair.target.tool("queue", "configure", "reset-queue", "share.auto.offset.reset=latest")
     assert "share.isolation.level is not that of the source" in pair.refusal("verify resets --wait 0s")
 
 

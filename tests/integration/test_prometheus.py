@@ -99,7 +99,7 @@ class Prometheus:
 
 @pytest.fixture(scope="module")
 def prometheus(tmp_path_factory):
-    cluster = Cluster(tmp_path_factory.mktemp("prometheus"), offsets_topic_partitions=3)
+    cluster = Cluster(tmp_path_factory.mktemp("prometheus"), offsets_topic_partitions=3, retention_check_ms=500)
     guard_admin_ports(cluster)
     server = Prometheus(cluster)
     try:
@@ -110,6 +110,10 @@ def prometheus(tmp_path_factory):
         commit(cluster, ODD_GROUP, "orders", 4)
         cluster.tool("queue", "reset", f"queue{ODD_GROUP}", "-t", "orders", "--to", "beginning")
         cluster.tool("queue", "reset", "workers", "-t", "orders", "--to", "beginning")
+        cluster.create_topic("overdue")
+        cluster.tool("queue", "reset", "sleepers", "-t", "overdue", "--to", "beginning")
+        append(cluster, "overdue", 1)
+        cluster.tool("topic", "configure", "overdue", "retention.ms=1")
         cluster.create_topic("later", config="delay.target=orders")
         brokers = Brokers.of(cluster)
         mirrored.create(brokers, "mirrored")

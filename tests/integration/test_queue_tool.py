@@ -2,6 +2,7 @@
 import contextlib
 import json
 import signal
+import subprocess
 import time
 
 import pytest
@@ -25,7 +26,8 @@ OTHER_ID = "A" * 22
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
-    made = Cluster(tmp_path_factory.mktemp("queue_tool"), size=1, fault_injection="true", retention_check_ms=100, **KEYS)
+    made = Cluster(tmp_path_factory.mktemp("queue_tool"), size=1, fault_injection="true", retention_check_ms=100,
+                   group_share_min_record_lock_duration_ms=1000, **KEYS)
     try:
         yield made.start()
     finally:
@@ -178,6 +180,7 @@ def test_a_redrive_names_the_refused_letter_and_can_pass_it(scene):
 
 
 def test_jobs_come_back_compressed_singly_and_from_one_fetch(scene):
+    scene.queue.configure(errors_deadletterqueue_copy_record_enable="false")
     scene.queue.send(batch(jobs(300), compress=True, headers={"deliver-after": "1h", "trace": "7", "delayed-from": "x"}))
     scene.reject(300)
     assert [(job["value"], job["attempts"]) for job in scene.peek("--dead-letters", "-n", 2)] == [("job 0", 1), ("job 1", 1)]
@@ -204,7 +207,7 @@ def test_peek_shows_states_and_costs_no_attempt(scene):
 
 
 def test_dropped_jobs_are_counted(scene):
-    scene.sh(f"flotilla queue configure {scene.name} --delete errors.deadletterqueue.topic.name")
+    scene.sh(f"flotilla queue configure {scene.name} share.give.up.action=drop --delete errors.deadletterqueue.topic.name")
     scene.queue.send(37)
     scene.reject(37)
     figures = {"waiting": 0, "accepted": 0, "dead_letters": 0, "dropped": 37, "dropped_by_attempts": 37, "obstacle": None}
@@ -223,6 +226,29 @@ def test_a_closed_pipe_accepts_only_what_was_read(scene):
     scene.queue.send(600)
     assert scene.sh.run(f"flotilla consume {scene.name} --share {scene.name} | head -5").stdout.splitlines() == jobs(5)
     assert scene.described().items() >= {"accepted": 5, "retrying": 2, "waiting": 595, "members": []}.items()
+
+
+def test_a_slow_reader_keeps_its_job_past_the_lock_and_leaves_the_others(scene):
+    scene.queue.configure(share_record_lock_duration_ms=1500)
+    scene.queue.send(200)
+    with contextlib.ExitStack() as stack:
+        process = stack.enter_context(scene.cluster.start_tool("consume", scene.name, "--share", scene.name, stdout=subprocess.PIPE))
+        stack.callback(process.kill)
+        wait_for(lambda: scene.described()["in_flight"] == 1, "the first job in the pipe")
+        end = time.monotonic() + 2.5
+        wait_for(lambda: scene.described()["in_flight"] != 1 or time.monotonic() > end, "more than the time of a lock")
+        assert scene.described().items() >= {"accepted": 0, "in_flight": 1, "retrying": 0}.items()
+        assert process.stdout.readline() == b"job 0\n"
+        wait_for(lambda: scene.described().items() >= {"accepted": 1, "in_flight": 1}.items(), "the next job, alone")
+        process.send_signal(signal.SIGINT)
+        assert process.wait(PATIENCE_SECONDS) == 0
+    assert scene.described().items() >= {"accepted": 1, "retrying": 1, "waiting": 199, "members": []}.items()
+
+
+def test_a_group_commits_only_what_has_left_the_pipe(scene):
+    scene.queue.send(200)
+    assert scene.sh.run(f"flotilla consume {scene.name} --group {scene.name}.readers -e | head -1").stdout == "job 0\n"
+    assert scene.brokers.group_offset(f"{scene.name}.readers", scene.name) == 1
 
 
 def test_configure_warns_of_an_unfit_dead_letter_topic(scene):
@@ -278,7 +304,6 @@ def test_each_admin_port_redrives_with_the_rights_of_its_user(make_cluster):
 
 
 def test_letters_that_delay_topics_send_back_are_not_redriven(scene):
-    scene.queue.configure(errors_deadletterqueue_copy_record_enable="true")
     create_topic(scene.brokers, f"{scene.name}.later", configs={"delay.target": scene.name})
     for target in (scene.name, f"{scene.name}.later"):
         scene.cluster.tool("topic", "configure", scene.letters.name, f"delay.target={target}")
@@ -288,6 +313,7 @@ def test_letters_that_delay_topics_send_back_are_not_redriven(scene):
 
 
 def test_a_redrive_recovers_the_job_of_a_delayed_letter_without_a_copy(scene):
+    scene.queue.configure(errors_deadletterqueue_copy_record_enable="false")
     scene.cluster.tool("topic", "configure", scene.letters.name, f"delay.target={scene.name}", "delay.ms=3600000")
     scene.queue.send(batch(["job"]))
     scene.reject(1)

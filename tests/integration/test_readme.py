@@ -67,7 +67,7 @@ def test_the_commands_of_the_page_on_queues_work_as_they_stand(make_cluster, tmp
     terminal = Terminal(make_cluster(size=1, offsets_topic_partitions=1, share_topic_partitions=1).start(), tmp_path)
     block = re.search(r"```sh\n(.*?)```", (ROOT / "docs/guides/QUEUES.md").read_text(), re.S)[1]
     said = [terminal.run(command) for command in block.splitlines()]
-    assert said[4:6] == ["resize 1\n", "resize 2\n"]
+    assert said[3:5] == ["resize 1\n", "resize 2\n"] and "parked" in said[6] and "released 1 parked message" in said[7]
 
 
 def test_a_group_of_the_tool_reads_from_the_beginning(shared_cluster, topic_name):

@@ -209,7 +209,7 @@ def test_dead_letters_wait_for_their_topic(cluster, make_queue, topic_name):
         for value, more in expected]
 
 
-def test_a_large_letter_keeps_its_compression_and_holds_up_no_other(make_queue, topic_name):
+def test_a_large_letter_keeps_its_compression_and_holds_up_no_other(cluster, make_queue, topic_name):
     dead = f"dlq.{topic_name}"
     queue = make_queue(errors_deadletterqueue_topic_name=dead, errors_deadletterqueue_copy_record_enable="true")
     create_topic(queue.brokers, dead, configs={**CONSENT, "max.message.bytes": "5000"})
@@ -219,11 +219,14 @@ def test_a_large_letter_keeps_its_compression_and_holds_up_no_other(make_queue, 
     worker = queue.worker()
     assert worker.take() == [(0, 5, 1)]
     assert worker.acknowledge((0, 5, REJECT)) == 0
-    wait_for(lambda: queue.brokers.end_offset(dead) == 6, "the letters")
+    wait_for(lambda: queue.brokers.end_offset(dead) == 5, "the letters")
     stored = queue.brokers.fetch(dead)["records"]
     assert len(stored) < 12000
-    assert [value or headers["__dlq.errors.copy"] for _, value, headers in letters(stored)] == [
-        *values[:3], "nothing", b"behind", b"z" * 6000]
+    assert [value for _, value, _ in letters(stored)] == [*values[:3], b"behind", b"z" * 6000]
+    cluster.brokers[1].wait_for_log("some exceed 16 MiB, so raise its max.message.bytes")
+    cluster.tool("topic", "configure", dead, f"max.message.bytes={18 << 20}")
+    wait_for(lambda: queue.brokers.end_offset(dead) == 6, "the largest letter")
+    assert letters(queue.brokers.fetch(dead, offset=5)["records"])[0][1] == values[3]
 
 
 @pytest.mark.parametrize("compress", [False, True])

@@ -194,7 +194,8 @@ def test_redrive_passes_a_letter_only_when_its_job_is_deleted(cluster, make_queu
     queue = make_queue()
     letters = f"dlq.{queue.name}"
     create_topic(queue.brokers, letters, configs={"errors.deadletterqueue.group.enable": "true"})
-    cluster.tool("queue", "configure", queue.name, f"errors.deadletterqueue.topic.name={letters}")
+    cluster.tool("queue", "configure", queue.name, f"errors.deadletterqueue.topic.name={letters}",
+                 "errors.deadletterqueue.copy.record.enable=false")
     cluster.tool("produce", queue.name, "-k", "k", stdin="a\nb\nc\n")
     jobs = work(cluster, queue, "-n", 3, "--acknowledge", "reject")
     wait_for(lambda: offsets(queue) == [(3, 0)], "the dead letters")

@@ -9,7 +9,7 @@ from test_share_fetch import CONSENT
 from test_share_groups import KEYS, Member, ask, offsets, reset
 from transactional import Brokers, Producer, first_error, succeed
 
-COUNTS = ("lag", "acquired", "retrying", "archiving", "accepted", "dead_letters", "dropped_by_attempts", "dropped_by_retention",
+COUNTS = ("lag", "acquired", "retrying", "archiving", "parked", "accepted", "dead_letters", "dropped_by_attempts", "dropped_by_retention",
           "dropped_by_compaction", "skipped", "obstacle")
 TOPIC_MISSING, NEEDS_KEY, TOO_MANY_RETRIES = 1, 5, 8
 HOUR_MS = 3600_000
@@ -55,7 +55,7 @@ def work(worker, count, verdict):
 
 
 def test_each_outcome_is_counted_and_outlasts_a_restart(cluster, make_queue):
-    queue = make_queue(share_isolation_level="read_committed")
+    queue = make_queue(share_give_up_action="drop")
     producer = Producer(queue.brokers, queue.name, protocol=2).init()
     producer.send(queue.name, ["aborted"])
     producer.abort()

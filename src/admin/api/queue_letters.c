@@ -211,9 +211,10 @@ static struct page redrive(struct kafka_call *call)
     if (rows == NULL) {
         return topic_client_error_page(result.error, wire_string_from(result.problem));
     }
-    return page_of_json(MHD_HTTP_OK, json_pack("{sI sI sI so sb}", "sent", result.sent, "skipped",
-                                               result.skipped, "repeated", result.repeated,
-                                               "left_out", rows, "more", result.has_more));
+    return page_of_json(MHD_HTTP_OK,
+                        json_pack("{sI sI sI sI so sb}", "released", result.released, "sent",
+                                  result.sent, "skipped", result.skipped, "repeated",
+                                  result.repeated, "left_out", rows, "more", result.has_more));
 }
 
 struct page queue_letters_redrive(const struct page_request *request)

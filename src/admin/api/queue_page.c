@@ -142,12 +142,12 @@ static bool read_list(struct survey *survey, struct coordinator_part *part,
         if (copy != NULL) {
             part->ids[part->count] =
                 (struct wire_string){memcpy(copy, id.data, (size_t)id.length), id.length};
-            part->queues[part->count] =
-                json_pack("{sO so sn sn sn sn sn sn sn sn sn sn sn sn sn sn}", "name", name,
-                          "state", page_text(response.groups[i].group_state), "members", "lag",
-                          "in_flight", "retrying", "dead_letters_waiting", "oldest_seconds",
-                          "waiting", "accepted", "dead_letters", "dropped", "dropped_by_attempts",
-                          "dropped_by_retention", "dropped_by_compaction", "obstacle");
+            part->queues[part->count] = json_pack(
+                "{sO so sn sn sn sn sn sn sn sn sn sn sn sn sn sn sn sn}", "name", name, "state",
+                page_text(response.groups[i].group_state), "members", "lag", "in_flight",
+                "retrying", "dead_letters_waiting", "oldest_seconds", "waiting", "accepted",
+                "dead_letters", "dropped", "dropped_by_attempts", "dropped_by_retention",
+                "dropped_by_compaction", "obstacle", "parked", "grace_seconds");
             json_array_append_new(survey->queues, part->queues[part->count++]);
         }
         survey->omitted += is_wanted && copy == NULL;
@@ -232,15 +232,21 @@ static bool write_offsets(struct coordinator_part *part, struct wire_writer *wri
     return part->count > 0;
 }
 
+enum total { SUM, LARGEST, SMALLEST };
+
 /* Gives the partition its figure, and adds it to the queue's. */
 static void add_figure(json_t *queue, json_t *partition, const char *name, int64_t number,
-                       bool is_sum)
+                       enum total total)
 {
-    json_int_t before = json_integer_value(json_object_get(queue, name));
+    const json_t *known = json_object_get(queue, name);
+    json_int_t before = json_integer_value(known);
     json_object_set_new(partition, name, page_number(number));
     if (number >= 0) {
         json_object_set_new(queue, name,
-                            json_integer(is_sum ? before + number : MAX(before, number)));
+                            json_integer(!json_is_integer(known) ? number
+                                         : total == SUM          ? before + number
+                                         : total == LARGEST      ? MAX(before, number)
+                                                                 : MIN(before, number)));
     }
 }
 
@@ -251,22 +257,25 @@ static json_t *add_partition(json_t *queue, struct wire_string topic,
     json_t *partition =
         json_pack("{so si so}", "topic", page_text(topic), "partition", from->partition_index,
                   "start_offset", page_number(from->start_offset));
-    add_figure(queue, partition, "lag", from->lag, true);
-    add_figure(queue, partition, "in_flight", from->acquired, true);
-    add_figure(queue, partition, "retrying", from->retrying, true);
-    add_figure(queue, partition, "dead_letters_waiting", from->archiving, true);
+    add_figure(queue, partition, "lag", from->lag, SUM);
+    add_figure(queue, partition, "in_flight", from->acquired, SUM);
+    add_figure(queue, partition, "retrying", from->retrying, SUM);
+    add_figure(queue, partition, "dead_letters_waiting", from->archiving, SUM);
     add_figure(queue, partition, "oldest_seconds",
-               oldest_ms >= 0 ? MAX(time(NULL) - oldest_ms / 1000, 0) : -1, false);
+               oldest_ms >= 0 ? MAX(time(NULL) - oldest_ms / 1000, 0) : -1, LARGEST);
     add_figure(queue, partition, "waiting", from->acquired >= 0 ? from->lag - from->acquired : -1,
-               true);
-    add_figure(queue, partition, "accepted", from->accepted, true);
-    add_figure(queue, partition, "dead_letters", from->dead_letters, true);
+               SUM);
+    add_figure(queue, partition, "parked", from->parked, SUM);
+    add_figure(queue, partition, "grace_seconds",
+               from->grace_left_ms >= 0 ? from->grace_left_ms / 1000 : -1, SMALLEST);
+    add_figure(queue, partition, "accepted", from->accepted, SUM);
+    add_figure(queue, partition, "dead_letters", from->dead_letters, SUM);
     add_figure(queue, partition, "dropped",
                from->dropped_by_attempts + from->dropped_by_retention + from->dropped_by_compaction,
-               true);
-    add_figure(queue, partition, "dropped_by_attempts", from->dropped_by_attempts, true);
-    add_figure(queue, partition, "dropped_by_retention", from->dropped_by_retention, true);
-    add_figure(queue, partition, "dropped_by_compaction", from->dropped_by_compaction, true);
+               SUM);
+    add_figure(queue, partition, "dropped_by_attempts", from->dropped_by_attempts, SUM);
+    add_figure(queue, partition, "dropped_by_retention", from->dropped_by_retention, SUM);
+    add_figure(queue, partition, "dropped_by_compaction", from->dropped_by_compaction, SUM);
     json_object_set_new(partition, "obstacle", json_null());
     if (from->obstacle != SHARE_OBSTACLE_NONE) {
         json_t *text = json_string(share_obstacle_text(from->obstacle));

@@ -11,6 +11,7 @@ const FIGURES = [
   ["Unfinished", "lag", count, ".number"],
   ["Waiting", "waiting", count, ".number.wide"],
   ["Held", "in_flight", count, ".number.wide"],
+  ["Parked", "parked", parked => h(parked > 0 ? "span.warning" : "span", count(parked)), ".number.wide"],
   ["Accepted", "accepted", count, ".number.wide"],
   ["Dead letters", "dead_letters", count, ".number.wide"],
   ["Dropped", "dropped", dropped => h(dropped > 0 ? "span.critical" : "span", count(dropped)), ".number.wide"],
@@ -19,6 +20,9 @@ const FIGURES = [
 
 const idle = ({lag, members}) => lag > 0 && members === 0 && badge("warning", "no worker");
 const blocked = ({obstacle}) => obstacle && badge("critical", "blocked");
+const parking = ({parked}) => parked > 0 && badge("warning", "parked jobs");
+const isOverdue = ({grace_seconds: seconds}) => typeof seconds === "number";
+const overdue = queue => isOverdue(queue) && badge("critical", "past retention");
 const tabs = state => parts.tabs("queues", state, ["Overview"], ["Configs", "configs"], ["Dead letters", "letters"]);
 // Each share is [number, words].
 const shares = (...list) => h("span.quiet",
@@ -34,7 +38,7 @@ export const queuesPage = {
   view: ({list}, state) => [
     heading("Queues", parts.search(state, "Filter queues")),
     h("div.card", table(state, "Queues", [
-      ["Queue", "name", (name, queue) => [link("queues", name), " ", blocked(queue) || idle(queue)]],
+      ["Queue", "name", (name, queue) => [link("queues", name), " ", blocked(queue) || overdue(queue) || parking(queue) || idle(queue)]],
       ["Workers", "members", exact, ".number"],
       ...FIGURES,
     ], list.queues.filter(({name}) => parts.matches(name, state.filter))
@@ -43,20 +47,31 @@ export const queuesPage = {
   ],
 };
 
+const release = queue => action("Redrive", () => [
+  h("p", "This gives the parked jobs of ", h("b", queue), " all their attempts again."),
+  parts.input("Jobs", "count", {type: "number", min: 1, placeholder: "all"}),
+], async values => {
+  const {released, more} = await ask("redrive", {queue, ...values.count && {count: +values.count}});
+  return `Released ${plural(released, "job")}.${more ? " More are left." : ""}`;
+});
+
 export const queuePage = {
   paths: name => ({one: withQuery("queues", {name})}),
 
-  view({one}, state) {
+  view({one, session}, state) {
     const {partitions = [], workers = [], ...queue} = one.queues[0] ?? {};
     return [
-      heading(state.name, idle(queue), blocked(queue)),
+      heading(state.name, idle(queue), blocked(queue), overdue(queue), parking(queue),
+        session.may_change && queue.parked > 0 && release(state.name)),
       tabs(state),
       queue.obstacle && h("div.card", h("p.empty.critical", `Blocked: ${queue.obstacle}`)),
+      isOverdue(queue) && h("div.card", h("p.empty.critical",
+        `Unfinished jobs are past the retention of their topic, and will be dropped in ${span(queue.grace_seconds)}.`)),
       parts.figures(
         ["Unfinished messages", count(queue.lag), shares([queue.in_flight, "held"], [queue.retrying, "retrying"],
           [queue.dead_letters_waiting, "waiting for the dead-letter topic"])],
         ["Age of the oldest", span(queue.oldest_seconds)], ["Workers", exact(queue.members)]),
-      parts.figures(["Accepted", count(queue.accepted)], ["Dead letters", count(queue.dead_letters)],
+      parts.figures(["Accepted", count(queue.accepted)], ["Parked", count(queue.parked)], ["Dead letters", count(queue.dead_letters)],
         ["Dropped", count(queue.dropped),
           shares(...["attempts", "retention", "compaction"].map(reason => [queue[`dropped_by_${reason}`], `by ${reason}`]))]),
       card("Partitions", table(state, "Partitions", [

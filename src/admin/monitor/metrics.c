@@ -373,14 +373,18 @@ static const struct metric_row rows[] = {
     BROKER("flotilla_share_waiting_fetches", "", "gauge", share.waiting_fetches,
            "Fetches of share consumers that wait for records, counted in each partition."),
     BROKER("flotilla_share_lag_records", "", "gauge", share.lag,
-           "Records of these partitions that their share groups have not finished."),
+           "Records of these partitions that their share groups have neither finished nor parked."),
     BROKER_MS_MAX("flotilla_share_oldest_record_age_seconds", share.oldest_age_ms,
                   "Age of the oldest of these records, by its timestamp."),
     BROKER("flotilla_share_records", "state=\"acquired\"", "gauge", share.acquired,
-           "Delivered and unfinished records: held by a member, or waiting for another attempt or "
-           "for the dead-letter topic."),
+           "Delivered and unfinished records: held by a member, waiting for another attempt or "
+           "for the dead-letter topic, or parked."),
     BROKER("flotilla_share_records", "state=\"retrying\"", "gauge", share.retrying, ""),
     BROKER("flotilla_share_records", "state=\"archiving\"", "gauge", share.archiving, ""),
+    BROKER("flotilla_share_records", "state=\"parked\"", "gauge", share.parked, ""),
+    BROKER("flotilla_share_overdue_partitions", "", "gauge", share.overdue_partitions,
+           "Pairs of a share group and a partition with unfinished records that only the group's "
+           "grace period keeps from retention."),
     BROKER("flotilla_share_deliveries_total", "", "counter", share.delivered,
            "Records that share consumers have acquired."),
     BROKER("flotilla_share_redeliveries_total", "", "counter", share.redelivered,
@@ -393,8 +397,9 @@ static const struct metric_row rows[] = {
     BROKER("flotilla_share_dead_letters_total", "", "counter", share.dead_letters,
            "Records that share groups have written to their dead-letter topics."),
     BROKER("flotilla_share_dropped_records_total", "reason=\"given_up\"", "counter", share.dropped,
-           "Records that ended neither accepted nor as dead letters: given up by a group without a "
-           "dead-letter topic, deleted by retention or DeleteRecords, or removed by compaction."),
+           "Records that ended neither accepted nor as dead letters: given up by a group with "
+           "share.give.up.action=drop, deleted by retention or DeleteRecords, or removed by "
+           "compaction."),
     BROKER("flotilla_share_dropped_records_total", "reason=\"deleted\"", "counter", share.overtaken,
            ""),
     BROKER("flotilla_share_dropped_records_total", "reason=\"compacted\"", "counter",

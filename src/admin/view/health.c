@@ -20,6 +20,7 @@
 #define SLOW_FLUSH_MS 500
 #define SLOW_LINK_MS 250
 #define STALLS_NAMED_MAX 10
+#define MS_PER_HOUR 3600000
 
 enum problem {
     NO_CONTROLLER,
@@ -57,6 +58,8 @@ enum problem {
     OBJECTS_AHEAD,
     OBJECTS_LOST,
     QUEUE_STALLED,
+    QUEUE_PARKS,
+    QUEUE_OVERDUE,
     DELAY_STALLED,
     SOLE_CONTROLLER,
     FEW_INTERNAL_REPLICAS,
@@ -154,6 +157,13 @@ static const struct problem_row {
     [QUEUE_STALLED] =
         {"queue_stalled", false,
          "The jobs go on once the cause is mended; `flotilla queue describe` shows them."},
+    [QUEUE_PARKS] = {"queue_parked_jobs", false,
+                     "`flotilla queue peek --parked` shows them. Mend the workers, and run "
+                     "`flotilla queue redrive`."},
+    [QUEUE_OVERDUE] = {"queue_holds_retention", false,
+                       "Run workers, and `flotilla queue redrive` for parked jobs, or raise "
+                       "share.retention.grace.seconds. Delete a queue that nobody needs. The topic "
+                       "grows meanwhile."},
     [DELAY_STALLED] = {"delay_topic_stalled", false,
                        "The messages go on once the cause is mended; `flotilla topic describe` "
                        "shows the target."},
@@ -403,26 +413,52 @@ static const char *full_stop(const char *text)
     return last != NULL && last[1] == 0 ? "" : ".";
 }
 
-/* Hidden queues count without their names. */
-static void check_queues(struct findings *findings, const struct filtered_view *filtered)
+static bool has_problem(const struct view_backlog *backlog, enum problem problem)
+{
+    return problem == QUEUE_STALLED ? backlog->obstacle != NULL
+           : problem == QUEUE_PARKS ? backlog->parked > 0
+                                    : backlog->grace_left_ms != UNKNOWN;
+}
+
+static void name_queue(struct findings *findings, const struct view_backlog *backlog,
+                       enum problem problem)
+{
+    const char *queue = backlog->queue->name;
+    const char *topic = backlog->topic->name;
+    if (problem == QUEUE_STALLED) {
+        add_problem(findings, problem, "In queue %s of topic %s, %s%s", queue, topic,
+                    backlog->obstacle, full_stop(backlog->obstacle));
+    } else if (problem == QUEUE_PARKS) {
+        add_problem(findings, problem, "Queue %s of topic %s has parked %" PRId64 " job%s.", queue,
+                    topic, backlog->parked, plural(backlog->parked));
+    } else {
+        int64_t hours = backlog->grace_left_ms / MS_PER_HOUR + 1;
+        add_problem(findings, problem,
+                    "Queue %s has unfinished jobs that are past the retention of topic %s, and "
+                    "will drop them within %" PRId64 " hour%s.",
+                    queue, topic, hours, plural(hours));
+    }
+}
+
+/* Hidden queues count without their names.  state: what their jobs are. */
+static void check_queues(struct findings *findings, const struct filtered_view *filtered,
+                         enum problem problem, const char *state)
 {
     int64_t count = 0;
     int64_t named = 0;
     for (size_t i = 0; i < filtered->view->topic_count; i++) {
         const struct view_topic *topic = &filtered->view->topics[i];
         for (const struct view_backlog *each = topic->backlogs; each != NULL; each = each->next) {
-            count += each->obstacle != NULL;
-            if (each->obstacle != NULL && named < STALLS_NAMED_MAX &&
+            count += has_problem(each, problem);
+            if (has_problem(each, problem) && named < STALLS_NAMED_MAX &&
                 filtered_view_has_backlog(filtered, each)) {
                 named++;
-                add_problem(findings, QUEUE_STALLED, "In queue %s of topic %s, %s%s",
-                            each->queue->name, topic->name, each->obstacle,
-                            full_stop(each->obstacle));
+                name_queue(findings, each, problem);
             }
         }
     }
     if (count > named) {
-        add_problem(findings, QUEUE_STALLED, "Jobs are stalled in %" PRId64 " %squeue%s.",
+        add_problem(findings, problem, "Jobs are %s in %" PRId64 " %squeue%s.", state,
                     count - named, named > 0 ? "more " : "", plural(count - named));
     }
 }
@@ -499,7 +535,9 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
     check_partitions(&findings, filtered, PARTITIONS_IN_ONE_RACK, view->needing_one_rack,
                      "no majority without one of the racks");
     const char *status = json_array_size(findings.problems) > 0 ? "warning" : "ok";
-    check_queues(&findings, filtered);
+    check_queues(&findings, filtered, QUEUE_STALLED, "stalled");
+    check_queues(&findings, filtered, QUEUE_OVERDUE, "past their retention");
+    check_queues(&findings, filtered, QUEUE_PARKS, "parked");
     check_delay_topics(&findings, filtered);
     check_growth(&findings, view);
     json_object_set_new(document, "status",

@@ -156,6 +156,11 @@ static void add_share(struct view_backlog *backlog, const struct view_share *sha
     add_known(&backlog->held, row->acquired);
     add_known(&backlog->retrying, row->retrying);
     add_known(&backlog->archiving, row->archiving);
+    add_known(&backlog->parked, row->parked);
+    if (row->grace_left_ms >= 0 &&
+        (backlog->grace_left_ms == UNKNOWN || row->grace_left_ms < backlog->grace_left_ms)) {
+        backlog->grace_left_ms = row->grace_left_ms;
+    }
     for (int i = 0; i < SHARE_OUTCOMES; i++) {
         add_known(&backlog->outcomes.of[i], share->outcomes.of[i]);
     }
@@ -176,8 +181,11 @@ static void sum_queue(struct cluster_view *view, const struct view_group *queue)
         struct view_topic *topic = partition_of(view, queue->shares[i].raft_group_id)->topic;
         if (topic->backlogs == NULL || topic->backlogs->queue != queue) {
             struct view_backlog *backlog = view_allocate(view, 1, sizeof *backlog);
-            *backlog = (struct view_backlog){
-                .queue = queue, .topic = topic, .next = topic->backlogs, .age_ms = UNKNOWN};
+            *backlog = (struct view_backlog){.queue = queue,
+                                             .topic = topic,
+                                             .next = topic->backlogs,
+                                             .age_ms = UNKNOWN,
+                                             .grace_left_ms = UNKNOWN};
             topic->backlogs = backlog;
         }
         add_share(topic->backlogs, &queue->shares[i], view->time_ms);

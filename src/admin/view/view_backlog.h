@@ -20,11 +20,13 @@ struct view_backlog {
     struct view_backlog *next; /* of the topic */
     const char *obstacle;      /* NULL: none is known */
     bool is_partial;           /* the numbers below mean nothing; see backlog_figure() */
-    int64_t lag;               /* unfinished offsets */
+    int64_t lag;               /* unfinished offsets that are not parked */
     int64_t held;              /* among them, as are the next two */
     int64_t retrying;
     int64_t archiving;
-    int64_t age_ms; /* of the oldest unfinished record */
+    int64_t age_ms; /* of the oldest of them */
+    int64_t parked;
+    int64_t grace_left_ms; /* until retention drops unfinished records; UNKNOWN: none is overdue */
     struct share_outcomes outcomes;
 };
 

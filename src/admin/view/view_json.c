@@ -273,6 +273,7 @@ static void append_backlogs(const struct writing *writing, json_t *rows,
         set(row, "lag_seconds", fraction((double)backlog_age_ms(each) / 1e3));
         set(row, "in_flight", number(backlog_figure(each, each->held)));
         set(row, "retrying", number(backlog_figure(each, each->retrying)));
+        set(row, "parked", number(backlog_figure(each, each->parked)));
         set(row, "progress", json_string(backlog_progress(each)));
         set(row, "obstacle", json_pack("s?", each->obstacle));
     }

@@ -57,7 +57,9 @@ enum metric {
     QUEUE_HELD,
     QUEUE_RETRYING,
     QUEUE_ARCHIVING,
+    QUEUE_PARKED,
     QUEUE_AGE,
+    QUEUE_GRACE_LEFT,
     QUEUE_WORKERS,
     QUEUE_STALLED,
     QUEUE_ACCEPTED,
@@ -148,16 +150,22 @@ static const struct view_metric {
          "Records in assigned partitions in which the group has never committed."},
     [MEMBERS] = {OF_READINGS, "flotilla_consumer_group_members", "gauge",
                  "Members of the whole group."},
-    [QUEUE_WAITING] = {OF_READINGS, "flotilla_queue_waiting_records", "gauge",
-                       "Unfinished jobs that no worker holds. The group's coordinator reports a "
-                       "queue's metrics, and omits a sum while a partition's figure is missing."},
+    [QUEUE_WAITING] =
+        {OF_READINGS, "flotilla_queue_waiting_records", "gauge",
+         "Jobs that wait for a worker or a dead letter. The group's coordinator reports a "
+         "queue's metrics, and omits a sum while a partition's figure is missing."},
     [QUEUE_HELD] = {OF_READINGS, "flotilla_queue_held_records", "gauge", "Jobs that workers hold."},
     [QUEUE_RETRYING] = {OF_READINGS, "flotilla_queue_retrying_records", "gauge",
                         "Waiting jobs that have had an attempt, and will get another."},
     [QUEUE_ARCHIVING] = {OF_READINGS, "flotilla_queue_archiving_records", "gauge",
                          "Waiting jobs that are given up, and wait for the dead-letter topic."},
+    [QUEUE_PARKED] = {OF_READINGS, "flotilla_queue_parked_records", "gauge",
+                      "Jobs that are given up, and wait for flotilla queue redrive."},
+    [QUEUE_GRACE_LEFT] = {OF_READINGS, "flotilla_queue_retention_grace_seconds", "gauge",
+                          "Time until retention drops unfinished jobs that are past the topic's "
+                          "limits; absent without such jobs."},
     [QUEUE_AGE] = {OF_READINGS, "flotilla_queue_oldest_record_age_seconds", "gauge",
-                   "Age of the oldest unfinished job, by its timestamp."},
+                   "Age of the oldest waiting or held job, by its timestamp."},
     [QUEUE_WORKERS] = {OF_READINGS, "flotilla_queue_workers", "gauge",
                        "Members of the whole share group."},
     [QUEUE_STALLED] =
@@ -167,9 +175,10 @@ static const struct view_metric {
                         "Jobs that workers have accepted since the queue began or was reset."},
     [QUEUE_DEAD_LETTERS] = {OF_READINGS, "flotilla_queue_dead_letters_total", "counter",
                             "Jobs that have reached the dead-letter topic since then."},
-    [QUEUE_DROPPED] = {OF_DROPS, "flotilla_queue_dropped_records_total", "counter",
-                       "Jobs that were dropped since then: given_up without a dead-letter topic, "
-                       "deleted by retention or DeleteRecords, or compacted."},
+    [QUEUE_DROPPED] =
+        {OF_DROPS, "flotilla_queue_dropped_records_total", "counter",
+         "Jobs that were dropped since then: given_up with share.give.up.action=drop, "
+         "deleted by retention or DeleteRecords, or compacted."},
     [DELAY_WAITING] = {OF_TOPICS, "flotilla_delay_topic_waiting_records", "gauge",
                        "Records of a delay topic that its target lacks. The leader of partition 0 "
                        "tells the metrics of the whole topic."},
@@ -337,6 +346,7 @@ static void add_backlog(struct samples *samples, const struct view_backlog *back
     sample->topic = backlog->topic->name;
     sample->values[QUEUE_WORKERS] = backlog->queue->reported->workers;
     sample->values[QUEUE_STALLED] = stalled_value(backlog->obstacle, backlog->is_partial);
+    sample->values[QUEUE_GRACE_LEFT] = backlog->grace_left_ms;
     if (backlog->is_partial) {
         return;
     }
@@ -344,6 +354,7 @@ static void add_backlog(struct samples *samples, const struct view_backlog *back
     sample->values[QUEUE_HELD] = backlog->held;
     sample->values[QUEUE_RETRYING] = backlog->retrying;
     sample->values[QUEUE_ARCHIVING] = backlog->archiving;
+    sample->values[QUEUE_PARKED] = backlog->parked;
     sample->values[QUEUE_AGE] = backlog_age_ms(backlog);
     sample->values[QUEUE_ACCEPTED] = backlog->outcomes.of[SHARE_ACCEPTED];
     sample->values[QUEUE_DEAD_LETTERS] = backlog->outcomes.of[SHARE_DEAD_LETTER];
@@ -371,7 +382,7 @@ static void gather_backlogs(struct samples *samples, const struct filtered_view 
             seen += is_seen;
             if (is_seen && each->queue->reported->name.length <= METRICS_GROUP_NAME_BYTES_MAX) {
                 array_reserve(ranks, capacity, count + 1);
-                ranks[count++] = (struct ranked){each, each->lag};
+                ranks[count++] = (struct ranked){each, each->lag + each->parked};
             }
         }
     }
@@ -447,7 +458,7 @@ static void print_sample(FILE *out, enum metric metric, const struct sample *sam
         fputc('}', out);
     }
     if (metric == LAG_SECONDS || metric == MIRROR_SILENT_SECONDS || metric == QUEUE_AGE ||
-        metric == DELAY_NEXT_DUE || metric == DELAY_LATE) {
+        metric == QUEUE_GRACE_LEFT || metric == DELAY_NEXT_DUE || metric == DELAY_LATE) {
         fprintf(out, " %" PRId64 ".%03" PRId64 "\n", value / 1000, value % 1000);
     } else {
         fprintf(out, " %" PRId64 "\n", value);

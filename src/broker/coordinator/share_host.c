@@ -10,6 +10,9 @@
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
 #include "consumer/share/share.h"
+#include "share/hold.h"
+
+_Static_assert(SHARE_GROUP_ID_BYTES_MAX <= SHARE_HOLD_GROUP_ID_BYTES_MAX, "each group has a hold");
 
 enum wire_error share_host_check_feature(const struct broker_shard *shard)
 {
@@ -24,6 +27,9 @@ const char *share_host_explain(enum wire_error error)
 {
     if (error == WIRE_ERROR_UNSUPPORTED_VERSION) {
         return "The feature share.version is off: run flotilla cluster upgrade.";
+    }
+    if (error == WIRE_ERROR_INVALID_GROUP_ID) {
+        return "The id of a share group has 1 to 400 bytes.";
     }
     if (error == WIRE_ERROR_NON_EMPTY_GROUP) {
         return "The share group has members: stop them first.";

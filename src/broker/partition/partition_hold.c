@@ -88,6 +88,11 @@ static uint64_t reach_of(const struct partition *partition, enum partition_remov
     return partition_expired_end(partition, &limits, now_ms);
 }
 
+uint64_t partition_retention_reach(const struct partition *partition, int64_t now_ms)
+{
+    return partition->rules.is_mirror ? 0 : reach_of(partition, PARTITION_RETENTION, now_ms);
+}
+
 struct partition_hold partition_held_back(const struct partition *partition, int64_t now_ms)
 {
     struct partition_hold lowest = {NULL, PARTITION_NO_HOLD};

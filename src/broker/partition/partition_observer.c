@@ -12,6 +12,7 @@ bool partition_lead(const struct partition *partition, struct partition_lead *le
         return false;
     }
     *lead = (struct partition_lead){
+        .shard = partition->shard,
         .group = partition->group,
         .term = partition->leadership.term,
         .log_start_offset = (int64_t)partition_log_start(partition),

@@ -10,6 +10,7 @@
 #include "base/list.h"
 #include "wire/batch.h"
 
+struct broker_shard;
 struct partition;
 struct replica_group;
 
@@ -23,6 +24,7 @@ struct partition_observer {
 
 /* A leader's view; valid in this turn. */
 struct partition_lead {
+    struct broker_shard *shard;
     struct replica_group *group;
     uint64_t term;
     int64_t log_start_offset;

@@ -58,13 +58,17 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
 
 bool partition_retain_now(struct partition *partition)
 {
-    int64_t now_ms = data_age_deletion_time_ms(partition->shard);
-    partition_apply_retention(partition, now_ms);
-    if (!partition_shows_log(partition) || !partition->rules.deletes_old) {
+    if (!partition_shows_log(partition)) {
         return true;
     }
+    const struct log *log = replica_group_log(partition->group);
+    uint64_t last_index = log_last_index(log);
+    int64_t now_ms = data_age_deletion_time_ms(partition->shard);
+    partition_apply_retention(partition, now_ms);
     struct log_retention retention = retention_on_disk(partition);
-    return !log_has_unwanted(replica_group_log(partition->group), &retention, now_ms);
+    /* A feature that has just proposed a note may be moving its hold. */
+    return !partition->rules.deletes_old ||
+           (log_last_index(log) == last_index && !log_has_unwanted(log, &retention, now_ms));
 }
 
 static void visit_partitions(struct broker_shard *shard)

@@ -57,7 +57,7 @@ static void report(struct share_partition *share, enum share_obstacle obstacle, 
     if (share_may_log(share, text)) {
         const struct partition_spec *spec = partition_spec_of(share->partition);
         struct wire_string id = share->group->id;
-        struct wire_string topic = share_configs_of(share->shard, id).dead_letter_topic;
+        struct wire_string topic = share_partition_configs(share).dead_letter_topic;
         trace_warn("dead letters of partition %s-%" PRIu32 " wait, because topic %.*s does not "
                    "take them: %s; share group %.*s",
                    spec->topic, spec->partition, topic.length, topic.data, detail, id.length,
@@ -82,6 +82,13 @@ static void end_round(struct dead_letters *round)
     share_partition_mark_due(share);
 }
 
+/* Returns true for an obstacle of single records, which other letters pass. */
+static bool may_last(enum share_obstacle obstacle, const struct dead_letters *round)
+{
+    return obstacle == SHARE_OBSTACLE_LETTER_TOO_LARGE ||
+           (obstacle == SHARE_OBSTACLE_LETTER_NEEDS_KEY && round->needs_keys);
+}
+
 static void appended(struct append *append, enum wire_error error)
 {
     struct dead_letters *round = container_of(append, struct dead_letters, append);
@@ -89,8 +96,7 @@ static void appended(struct append *append, enum wire_error error)
         report(round->share, SHARE_OBSTACLE_LETTER_TOPIC_REFUSES, wire_error_text(error));
         pause_rounds(round->share);
         round->place = 0;
-    } else if (round->share->dead_letters_obstacle != SHARE_OBSTACLE_LETTER_NEEDS_KEY ||
-               !round->needs_keys) {
+    } else if (!may_last(round->share->dead_letters_obstacle, round)) {
         round->share->dead_letters_obstacle = SHARE_OBSTACLE_NONE;
     }
     end_round(round);
@@ -132,15 +138,21 @@ static bool is_unfit_for_fixed_delay(const struct wire_header *header)
     return is_unfit_for_delay(header) || delay_header_is(header, DELAY_HEADER_AFTER);
 }
 
+/* Leaves the next record unfinished, and lets the others pass. */
+static void postpone(struct dead_letters *round, enum share_obstacle obstacle, const char *detail)
+{
+    round->letters[round->place++].is_postponed = true;
+    report(round->share, obstacle, detail);
+}
+
 static void write_letter(struct dead_letters *round, struct wire_record record, const char *copy)
 {
-    struct share_letter *letter = &round->letters[round->place++];
     if (round->needs_keys && record.key.length < 0) {
-        letter->is_postponed = true;
-        report(round->share, SHARE_OBSTACLE_LETTER_NEEDS_KEY,
-               "some have no key, so choose a topic that is not compacted");
+        postpone(round, SHARE_OBSTACLE_LETTER_NEEDS_KEY,
+                 "some have no key, so choose a topic that is not compacted");
         return;
     }
+    struct share_letter *letter = &round->letters[round->place++];
     const struct partition_spec *spec = partition_spec_of(round->share->partition);
     const char *message = letter->is_rejected ? "Offset rejected by client."
                                               : "Offset delivery count exceeded the threshold.";
@@ -163,14 +175,6 @@ static void write_letter(struct dead_letters *round, struct wire_record record, 
     round->stays_uncompressed |=
         wire_writer_length(&round->batch.writer) - position > round->record_bytes_max;
     letter->outcome = SHARE_DEAD_LETTER;
-}
-
-static void write_bare_letter(struct dead_letters *round, int64_t timestamp_ms)
-{
-    write_letter(
-        round,
-        (struct wire_record){.timestamp_ms = timestamp_ms, .key.length = -1, .value.length = -1},
-        "nothing");
 }
 
 static bool has_room(const struct dead_letters *round, size_t copied_bytes)
@@ -214,7 +218,8 @@ static void visit(struct record_read *read, const struct wire_batch *batch,
     record.timestamp_ms =
         wire_batch_is_log_append_time(batch) ? batch->max_timestamp : record.timestamp_ms;
     if (bytes > COPY_BYTES_MAX && bytes > round->bytes_max) {
-        write_bare_letter(round, record.timestamp_ms);
+        postpone(round, SHARE_OBSTACLE_LETTER_TOO_LARGE,
+                 "some exceed 16 MiB, so raise its max.message.bytes");
     } else if (round->copies_records) {
         write_letter(round, record, "record");
     } else {
@@ -231,11 +236,13 @@ static void take_rest(struct dead_letters *round, enum wire_error error)
         pass_compacted(round, end_offset);
     } else if (error == WIRE_ERROR_CORRUPT_MESSAGE) {
         while (next_offset(round) < end_offset && has_room(round, 0)) {
-            write_bare_letter(round, -1);
+            write_letter(
+                round,
+                (struct wire_record){.timestamp_ms = -1, .key.length = -1, .value.length = -1},
+                "nothing");
         }
     } else if (round->place == 0) {
-        round->letters[round->place++].is_postponed = true;
-        report(round->share, SHARE_OBSTACLE_UNREADABLE, "their records cannot be read");
+        postpone(round, SHARE_OBSTACLE_UNREADABLE, "their records cannot be read");
     }
 }
 
@@ -356,12 +363,12 @@ static void watch(struct dead_letters *round, const struct cluster_topic *topic)
 
 void dead_letters_write(struct share_partition *share)
 {
-    if (share_window_counts(&share->window).archiving == 0) {
+    if (share_window_counts(&share->window).archiving == share_window_parked(&share->window)) {
         share->dead_letters_obstacle = SHARE_OBSTACLE_NONE;
         share->dead_letters_offset = 0;
         return;
     }
-    const struct share_configs configs = share_configs_of(share->shard, share->group->id);
+    const struct share_configs configs = share_partition_configs(share);
     struct wire_string name = configs.dead_letter_topic;
     const struct cluster_topic *topic =
         cluster_topic_find(share->shard->metadata, name.data, (size_t)name.length);
@@ -369,10 +376,12 @@ void dead_letters_write(struct share_partition *share)
         watch(share->dead_letters, topic);
         return;
     }
-    bool may_begin = share->window.now_ms >= share->dead_letters_retry_ms &&
-                     (!configs.rules.has_dead_letters || check_topic(share, name, topic));
+    bool writes = configs.rules.give_up == SHARE_GIVE_UP_WRITES_LETTER;
+    bool may_begin =
+        share->window.now_ms >= share->dead_letters_retry_ms &&
+        (writes ? check_topic(share, name, topic) : configs.rules.give_up == SHARE_GIVE_UP_DROPS);
     struct dead_letters *round = may_begin ? make_round(share) : NULL;
-    if (round != NULL && configs.rules.has_dead_letters) {
+    if (round != NULL && writes) {
         start_round(round, topic, configs.copies_records);
     } else if (round != NULL) {
         while (round->place < round->count) {

@@ -3,6 +3,7 @@ broker_sources += files(
   'dead_letters.c',
   'share_fetch.c',
   'share_gauges.c',
+  'share_holds.c',
   'share_keys.c',
   'share_locks.c',
   'share_message.c',

@@ -424,6 +424,7 @@ static void look_at_item(struct share_part *part, struct share_item *item, bool 
         return;
     }
     share->is_wanted = true;
+    share->has_fetched = true;
     const struct list_node *longest = list_first(&share->fetches);
     if (is_woken || is_last_look(part) || longest == NULL || longest == &item->watch.node) {
         read_item(part, item, share);

@@ -76,6 +76,7 @@ void share_release(struct broker_shard *shard, struct wire_string group_id, uint
 struct share_configs {
     struct share_rules rules;
     struct wire_string dead_letter_topic; /* lives until the metadata changes */
+    int64_t grace_ms; /* for which retention spares overdue records; 0: there is no hold */
     bool copies_records;
     bool may_renew;
     bool reads_committed;

@@ -54,9 +54,9 @@ void share_gauges_add_totals(struct share_partition *share)
     counter_add(&stats->compacted, (uint64_t)outcomes[SHARE_DROPPED_COMPACTION]);
     counter_add(&stats->dead_letters, (uint64_t)outcomes[SHARE_DEAD_LETTER]);
     log_drop(share, SHARE_DROPPED_ATTEMPTS,
-             "they were rejected or out of attempts: set errors.deadletterqueue.topic.name");
+             "they were rejected or out of attempts: set share.give.up.action=park");
     log_drop(share, SHARE_DROPPED_RETENTION,
-             "retention or DeleteRecords removed them: keep the topic's records longer");
+             "retention or DeleteRecords removed them: raise share.retention.grace.seconds");
     log_drop(share, SHARE_DROPPED_COMPACTION,
              "compaction removed them: raise min.compaction.lag.ms");
     share->window.totals = (struct share_totals){0};
@@ -95,7 +95,7 @@ static void oldest_read(struct record_read *read, enum wire_error error)
 static void find_oldest(struct share_partition *share)
 {
     struct share_oldest *oldest = &share->oldest;
-    int64_t start_offset = share_window_start_offset(&share->window);
+    int64_t start_offset = share_window_first_unparked(&share->window);
     if (oldest->is_reading || (oldest->is_found && oldest->start_offset == start_offset)) {
         return;
     }
@@ -128,10 +128,14 @@ static enum share_obstacle obstacle_of(const struct share_partition *share)
         (share->is_unreadable && !share_partition_is_drained(share, 0))) {
         return SHARE_OBSTACLE_UNREADABLE;
     }
-    if (share->dead_letters_obstacle == SHARE_OBSTACLE_NONE && share_window_room(window) <= 0 &&
-        window->counts.acquired == 0 && window->counts.backing_off > 0 &&
-        share_partition_offer(share, 0, 1).end_offset == 0) {
+    bool is_full = share->dead_letters_obstacle == SHARE_OBSTACLE_NONE &&
+                   share_window_room(window) <= 0 && window->counts.acquired == 0 &&
+                   share_partition_offer(share, 0, 1).end_offset == 0;
+    if (is_full && window->counts.backing_off > 0) {
         return SHARE_OBSTACLE_TOO_MANY_RETRIES;
+    }
+    if (is_full && window->counts.archiving > 0 && share_window_parked(window) > 0) {
+        return SHARE_OBSTACLE_TOO_MANY_PARKED;
     }
     return share->dead_letters_obstacle;
 }
@@ -140,14 +144,17 @@ struct share_progress share_progress_of(const struct share_partition *share)
 {
     const struct share_window *window = &share->window;
     const struct share_counts counts = share_window_counts(window);
-    int64_t lag = share_window_lag(window, share->lead.high_watermark);
+    int64_t parked = share_window_parked(window);
+    int64_t lag = share_window_lag(window, share->lead.high_watermark) - parked;
     return (struct share_progress){.start_offset = share_window_start_offset(window),
                                    .lag = lag,
                                    .oldest_ms = lag > 0 ? share->oldest.timestamp_ms : -1,
+                                   .grace_left_ms = share_holds_grace_left_ms(share),
                                    .leader_epoch = (int32_t)share->lead.term,
                                    .acquired = (int32_t)counts.acquired,
                                    .retrying = (int32_t)counts.retrying,
-                                   .archiving = (int32_t)counts.archiving,
+                                   .archiving = (int32_t)(counts.archiving - parked),
+                                   .parked = (int32_t)parked,
                                    .outcomes = window->outcomes,
                                    .obstacle = obstacle_of(share)};
 }
@@ -178,6 +185,8 @@ static void count_all(struct io_timer *timer)
     int64_t wall_ms = io_wall_ms(shares->shard->loop);
     int64_t oldest_ms = wall_ms;
     int64_t lag = 0;
+    int64_t parked = 0;
+    uint64_t overdue = 0;
     uint64_t count = 0;
     uint64_t waiting = 0;
     list_for_each(&shares->partitions, node)
@@ -189,13 +198,15 @@ static void count_all(struct io_timer *timer)
         }
         find_oldest(share);
         share_locks_check(share);
-        const struct share_counts counts = share_window_counts(&share->window);
-        int64_t timestamp_ms = share->oldest.timestamp_ms;
+        const struct share_progress progress = share_progress_of(share);
+        int64_t timestamp_ms = progress.oldest_ms;
         oldest_ms = timestamp_ms >= 0 && timestamp_ms < oldest_ms ? timestamp_ms : oldest_ms;
-        lag += share_window_lag(&share->window, share->lead.high_watermark);
-        sum.acquired += counts.acquired;
-        sum.retrying += counts.retrying;
-        sum.archiving += counts.archiving;
+        lag += progress.lag;
+        sum.acquired += progress.acquired;
+        sum.retrying += progress.retrying;
+        sum.archiving += progress.archiving;
+        parked += progress.parked;
+        overdue += progress.grace_left_ms >= 0;
         count++;
         list_for_each(&share->fetches, fetch)
         {
@@ -209,6 +220,8 @@ static void count_all(struct io_timer *timer)
     counter_set(&stats->acquired, (uint64_t)sum.acquired);
     counter_set(&stats->retrying, (uint64_t)sum.retrying);
     counter_set(&stats->archiving, (uint64_t)sum.archiving);
+    counter_set(&stats->parked, (uint64_t)parked);
+    counter_set(&stats->overdue_partitions, overdue);
     counter_set(&stats->oldest_age_ms, (uint64_t)(wall_ms - oldest_ms));
     share_trim_forget(shares);
     if (!list_is_empty(&shares->partitions)) {

@@ -14,6 +14,7 @@
 #include "cluster/feature.h"
 
 #define LOCKS_VERSION 1
+#define PARKING_VERSION 2
 
 void share_call_responded(struct leader_call *call, enum wire_error error)
 {
@@ -55,7 +56,7 @@ static bool is_valid(const struct tell_shares_request *body)
         return body->raft_group_id > 0 && body->action >= 0 && body->action <= SHARE_STORE_DELETE;
     case SHARE_MESSAGE_ORDER:
         return body->raft_group_id > 0 && body->action >= 0 &&
-               body->action <= SHARE_OFFSET_ACKNOWLEDGE && body->group_id.length > 0 &&
+               body->action <= SHARE_OFFSET_UNPARK && body->group_id.length > 0 &&
                body->start_offset >= 0;
     case SHARE_MESSAGE_MEMBERS:
         return body->raft_group_id > 0 && body->group_id.length > 0;
@@ -91,15 +92,23 @@ bool share_message_serve(struct broker_shard *shard, uint32_t from_broker_id, in
 }
 
 /* A shard without a link of its own has no profile, and sends through shard 0. */
+static int16_t version_for(struct broker_shard *shard, uint32_t broker_id)
+{
+    int16_t level = cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA);
+    if (level >= CLUSTER_LEVEL_SAFE_DEFAULTS) {
+        return PARKING_VERSION;
+    }
+    const struct peer_profile *profile = peer_link_profile(shard->links, broker_id);
+    bool is_served =
+        level >= CLUSTER_LEVEL_SHARE_LOCKS ||
+        (profile != NULL && peer_profile_serves(profile, TELL_SHARES_TYPE, LOCKS_VERSION));
+    return is_served ? LOCKS_VERSION : 0;
+}
+
 static void send_to_peer(struct broker_shard *shard, uint32_t broker_id,
                          const struct tell_shares_request *body)
 {
-    const struct peer_profile *profile = peer_link_profile(shard->links, broker_id);
-    bool is_served =
-        cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
-            CLUSTER_LEVEL_SHARE_LOCKS ||
-        (profile != NULL && peer_profile_serves(profile, TELL_SHARES_TYPE, LOCKS_VERSION));
-    int16_t version = is_served ? LOCKS_VERSION : 0;
+    int16_t version = version_for(shard, broker_id);
     struct wire_writer writer;
     peer_request_frame_begin(&writer, TELL_SHARES_TYPE, 0);
     peer_request_frame_set_version(&writer, version);

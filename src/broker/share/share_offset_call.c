@@ -55,6 +55,7 @@ static void send_order(const struct leader_call *head, uint32_t broker_id)
         .member = (int64_t)call->member,
         .with_state = call->state_arena != NULL,
         .is_added = call->is_added,
+        .unpark_count = call->unpark_count,
     };
     share_message_send(head->shard, broker_id, &order);
 }
@@ -68,14 +69,17 @@ static void take_progress(struct share_offset_call *call, const struct tell_shar
         .start_offset = answer->start_offset,
         .lag = answer->lag,
         .oldest_ms = answer->oldest_ms,
+        .grace_left_ms = answer->grace_left_ms,
         .leader_epoch = answer->leader_epoch,
         .acquired = answer->acquired,
         .retrying = answer->retrying,
         .archiving = answer->archiving,
+        .parked = answer->parked,
         .outcomes.of = {answer->accepted, answer->dead_letters, answer->dropped_by_attempts,
                         answer->dropped_by_retention, answer->dropped_by_compaction,
                         answer->skipped},
         .obstacle = (enum share_obstacle)answer->obstacle};
+    call->unpark_count = answer->unpark_count;
     void *copy = call->state_arena != NULL && answer->value.length > 0
                      ? arena_allocate(call->state_arena, (size_t)answer->value.length)
                      : NULL;

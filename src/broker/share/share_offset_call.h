@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * share_offset_call.h -- initializes, describes, resets or deletes the state of one share group in
- * one partition.
+ * one partition, or releases its parked records.
  *
  * The call goes to the partition's leader, wherever it is, because only the leader writes this
  * state.  A successful call is flushed on a majority.  The first call creates __share_group_state.
@@ -27,18 +27,23 @@ enum share_offset_action {
     SHARE_OFFSET_DELETE,
     /* Applies the acknowledgements in state to the inherited locks of a member. */
     SHARE_OFFSET_ACKNOWLEDGE,
+    /* Gives parked records new attempts.  Needs CLUSTER_LEVEL_SAFE_DEFAULTS.  After a lost answer
+     * the call is repeated, and may release unpark_count records more. */
+    SHARE_OFFSET_UNPARK,
 };
 
 /* A share-partition as its leader sees it.  Without a state, the numbers are -1 and the counts 0.
  */
 struct share_progress {
-    int64_t start_offset; /* the oldest unfinished record, or the next one to come */
-    int64_t lag;          /* unfinished offsets below the high watermark */
-    int64_t oldest_ms;    /* timestamp of the batch at start_offset, some seconds ago; -1: none */
+    int64_t start_offset;  /* the oldest unfinished record, or the next one to come */
+    int64_t lag;           /* unfinished offsets below the high watermark that are not parked */
+    int64_t oldest_ms;     /* timestamp of the first of them, some seconds ago; -1: none */
+    int64_t grace_left_ms; /* until retention drops unfinished records; -1: none is overdue */
     int32_t leader_epoch;
     int32_t acquired;               /* records that members hold */
     int32_t retrying;               /* records that wait for another attempt */
     int32_t archiving;              /* records that wait for the dead-letter topic */
+    int32_t parked;                 /* records that wait for an operator */
     struct share_outcomes outcomes; /* -1 from a leader of an older build */
     enum share_obstacle obstacle;
 };
@@ -61,7 +66,9 @@ struct share_offset_call {
     struct arena
         *state_arena; /* for SHARE_OFFSET_DESCRIBE: gets the state, if it fits; may be NULL */
     uint64_t member;  /* for SHARE_OFFSET_ACKNOWLEDGE */
-    bool is_added;    /* for SHARE_OFFSET_INITIALIZE: a new state begins at offset 0 */
+    /* For SHARE_OFFSET_UNPARK: the most records to release, and afterwards their number. */
+    int32_t unpark_count;
+    bool is_added; /* for SHARE_OFFSET_INITIALIZE: a new state begins at offset 0 */
     /* Called once, within eight seconds, and never from inside share_offset_call_start().  Errors:
      *   NONE
      *   UNKNOWN_TOPIC_OR_PARTITION  the topic is deleted

@@ -26,6 +26,7 @@ struct order {
     int64_t start_offset;
     uint64_t member;
     int32_t state_epoch;
+    int32_t unpark_count; /* the most records to release, and with is_done the released ones */
     bool wants_state;
     bool is_added;
     bool is_done; /* but for the flush */
@@ -36,7 +37,7 @@ struct order {
 static void answer(const struct order *order, enum wire_error error, bool has_state)
 {
     static const struct share_progress none = {
-        .start_offset = -1, .lag = -1, .oldest_ms = -1, .leader_epoch = -1};
+        .start_offset = -1, .lag = -1, .oldest_ms = -1, .grace_left_ms = -1, .leader_epoch = -1};
     const struct share_partition *share = order->share;
     const struct share_progress progress = has_state ? share_progress_of(share) : none;
     struct wire_writer state;
@@ -58,6 +59,9 @@ static void answer(const struct order *order, enum wire_error error, bool has_st
         .acquired = progress.acquired,
         .retrying = progress.retrying,
         .archiving = progress.archiving,
+        .parked = progress.parked,
+        .grace_left_ms = progress.grace_left_ms,
+        .unpark_count = order->is_done ? order->unpark_count : 0,
         .accepted = progress.outcomes.of[SHARE_ACCEPTED],
         .dead_letters = progress.outcomes.of[SHARE_DEAD_LETTER],
         .dropped_by_attempts = progress.outcomes.of[SHARE_DROPPED_ATTEMPTS],
@@ -137,6 +141,8 @@ static void serve(struct share_partition *share, struct order *order)
                 share_partition_refresh(share);
             }
             take_state(share, (struct wire_bytes){order->state, order->state_bytes});
+        } else if (order->action == SHARE_OFFSET_UNPARK) {
+            order->unpark_count = (int32_t)share_window_unpark(&share->window, order->unpark_count);
         }
         order->is_done = true;
         if (share_partition_await_save(share, &order->save)) {
@@ -203,6 +209,7 @@ void share_orders_take(struct broker_shard *shard, const struct share_message *m
                             .start_offset = body->start_offset,
                             .member = (uint64_t)body->member,
                             .state_epoch = body->state_epoch,
+                            .unpark_count = body->unpark_count,
                             .wants_state = body->with_state,
                             .is_added = body->is_added,
                             .state_bytes = state_bytes};

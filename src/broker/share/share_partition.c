@@ -9,8 +9,10 @@
 #include "base/task.h"
 #include "broker/config/group_bounds.h"
 #include "broker/partition/partition.h"
+#include "broker/share/share_holds.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
+#include "share/hold.h"
 
 /* A response may carry about this much of other records between two that it delivers again. */
 #define GAP_BYTES_MAX (256 << 10)
@@ -30,13 +32,27 @@ void share_partition_mark_due(struct share_partition *share)
     }
 }
 
-struct share_configs share_configs_of(const struct broker_shard *shard, struct wire_string group_id)
+static enum share_give_up give_up_of(const struct broker_shard *shard,
+                                     const struct group_config *config, bool may_keep)
+{
+    if (cluster_feature_level(shard->metadata, CLUSTER_FEATURE_SHARE) >=
+            CLUSTER_SHARE_DEAD_LETTERS &&
+        group_config_text(config, GROUP_CONFIG_DEAD_LETTER_TOPIC).length > 0) {
+        return SHARE_GIVE_UP_WRITES_LETTER;
+    }
+    return may_keep && !group_config_drops_given_up(config) ? SHARE_GIVE_UP_PARKS
+                                                            : SHARE_GIVE_UP_DROPS;
+}
+
+/* may_keep: the cluster is at CLUSTER_LEVEL_SAFE_DEFAULTS.  Brokers of the release before would
+ * drop parked records, and cannot read the notes of holds. */
+static struct share_configs configs_of(const struct broker_shard *shard,
+                                       struct wire_string group_id, bool may_keep)
 {
     const struct group_config *config = cluster_group_config(shard->metadata, group_id);
     const struct group_config_bounds bounds = group_bounds_of(shard->config);
-    bool may_have_dead_letters =
-        cluster_feature_level(shard->metadata, CLUSTER_FEATURE_SHARE) >= CLUSTER_SHARE_DEAD_LETTERS;
-    struct wire_string topic = group_config_text(config, GROUP_CONFIG_DEAD_LETTER_TOPIC);
+    bool may_hold = may_keep && group_id.length <= SHARE_HOLD_GROUP_ID_BYTES_MAX;
+    int64_t grace_seconds = group_config_number(config, GROUP_CONFIG_SHARE_GRACE, &bounds);
     return (struct share_configs){
         .rules =
             {
@@ -48,16 +64,37 @@ struct share_configs share_configs_of(const struct broker_shard *shard, struct w
                 .backoff_ms = group_config_number(config, GROUP_CONFIG_SHARE_BACKOFF, &bounds),
                 .backoff_max_ms =
                     group_config_number(config, GROUP_CONFIG_SHARE_BACKOFF_MAX, &bounds),
-                .has_dead_letters = may_have_dead_letters && topic.length > 0,
+                .give_up = give_up_of(shard, config, may_keep),
                 .stores_locks = cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
                                 CLUSTER_LEVEL_SHARE_LOCKS,
                 .orders_keys = group_config_orders_keys(config),
             },
-        .dead_letter_topic = topic,
+        .dead_letter_topic = group_config_text(config, GROUP_CONFIG_DEAD_LETTER_TOPIC),
+        .grace_ms = may_hold ? grace_seconds * 1000 : 0,
         .copies_records = group_config_number(config, GROUP_CONFIG_DEAD_LETTER_COPY, &bounds) != 0,
         .may_renew = group_config_number(config, GROUP_CONFIG_SHARE_RENEW, &bounds) != 0,
         .reads_committed = group_config_reads_committed(config),
     };
+}
+
+static bool is_at_safe_level(const struct broker_shard *shard)
+{
+    return cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
+           CLUSTER_LEVEL_SAFE_DEFAULTS;
+}
+
+struct share_configs share_configs_of(const struct broker_shard *shard, struct wire_string group_id)
+{
+    return configs_of(shard, group_id, is_at_safe_level(shard));
+}
+
+/* A hold in the log proves the level to a leader whose metadata lags, which would otherwise drop
+ * the records that the leader before has parked. */
+struct share_configs share_partition_configs(const struct share_partition *share)
+{
+    return configs_of(share->shard, share->group->id,
+                      is_at_safe_level(share->shard) ||
+                          partition_attached(share->partition, &queue_feature) != NULL);
 }
 
 bool share_partition_leads(struct share_partition *share)
@@ -78,7 +115,7 @@ static void count_deferred(struct share_partition *share, int64_t count)
 
 void share_partition_refresh(struct share_partition *share)
 {
-    const struct share_configs configs = share_configs_of(share->shard, share->group->id);
+    const struct share_configs configs = share_partition_configs(share);
     bool stores_locks = configs.rules.stores_locks || share->window.rules.stores_locks;
     int64_t room =
         SHARD_DEFERRED_MAX - share->shard->shares->deferred_count + share->deferred_count;
@@ -89,7 +126,11 @@ void share_partition_refresh(struct share_partition *share)
         share->window.rules.deferred_max =
             (int32_t)(room < SHARE_DEFERRED_MAX ? room : SHARE_DEFERRED_MAX);
     }
+    if (share->dead_letters != NULL) { /* the round's records must stay in the window */
+        share->window.rules.give_up = SHARE_GIVE_UP_WRITES_LETTER;
+    }
     share->reads_committed = configs.reads_committed;
+    share->grace_ms = configs.grace_ms;
     share_window_set_time(&share->window, (int64_t)(io_now_ns(share->shard->loop) / NS_PER_MS));
     if (share->phase == SHARE_READY) {
         share_window_follow_start(&share->window, share->lead.log_start_offset);
@@ -150,6 +191,7 @@ void share_partition_begin(struct share_partition *share, int64_t start_offset)
     share_window_reset(&share->window,
                        start_offset > log_start_offset ? start_offset : log_start_offset);
     share->first_version = share->window.version;
+    share->hold_repeat_ms = 0;
     share_partition_mark_due(share);
 }
 
@@ -166,14 +208,16 @@ static void time_found(struct time_search *find, enum read_outcome outcome)
 
 static void place(struct share_partition *share)
 {
-    int64_t duration_ms = 0;
+    int64_t time_ms = 0;
     enum group_offset_reset reset = group_config_offset_reset(
-        cluster_group_config(share->shard->metadata, share->group->id), &duration_ms);
-    if (reset != GROUP_OFFSET_RESET_BY_DURATION) {
+        cluster_group_config(share->shard->metadata, share->group->id), &time_ms);
+    if (reset == GROUP_OFFSET_RESET_LATEST || reset == GROUP_OFFSET_RESET_EARLIEST) {
         bool is_latest = reset == GROUP_OFFSET_RESET_LATEST;
         share_partition_begin(share, is_latest ? share_partition_visible_end(share) : 0);
     } else if (!share->is_placing) {
-        int64_t timestamp_ms = io_wall_ms(share->shard->loop) - duration_ms;
+        int64_t timestamp_ms = reset == GROUP_OFFSET_RESET_BY_DURATION
+                                   ? io_wall_ms(share->shard->loop) - time_ms
+                                   : time_ms;
         share->is_placing = true;
         share->read_count++;
         share->find.timestamp_ms = timestamp_ms > 0 ? timestamp_ms : 0;
@@ -231,6 +275,7 @@ static void advance(struct share_partition *share)
     if (share->phase != SHARE_READY) {
         return;
     }
+    share_holds_follow(share);
     wake_saves(share);
     share_keys_supply(share);
     serve_fetches(share);

@@ -66,13 +66,16 @@ struct share_partition {
     bool is_wanted;  /* a fetch or an order needs a state */
     bool is_placing; /* the log is searched for the first start offset */
     bool reads_committed;
+    bool has_fetched;    /* a member has, since the last note of the hold */
     bool is_unreadable;  /* the last read for a fetch has failed */
     uint32_t read_count; /* reads of the log, which keep a share-partition that is gone */
     struct share_window window;
     uint64_t first_version; /* fixes the start offset; nothing is delivered until it is saved */
     int32_t state_epoch;    /* 0: no state; changes with each reset */
     int64_t created_ms;
-    int64_t record_bytes; /* mean size of the records that were read last */
+    int64_t grace_ms;       /* see struct share_configs */
+    int64_t hold_repeat_ms; /* share_holds_follow() proposes nothing before this time */
+    int64_t record_bytes;   /* mean size of the records that were read last */
     struct io_timer timer;
     struct list saves;   /* struct share_wait, by ascending version */
     struct list fetches; /* struct share_wait, longest waiting first */
@@ -112,6 +115,7 @@ struct share_partition *share_partition_find(struct broker_shard *shard,
 /* Also makes a missing one.  Returns NULL unless this broker leads the partition. */
 struct share_partition *share_partition_open(struct broker_shard *shard,
                                              struct wire_string group_id, uint64_t raft_group_id);
+struct share_configs share_partition_configs(const struct share_partition *share);
 /* Brings share->lead up to date.  Returns false when the term has ended. */
 bool share_partition_leads(struct share_partition *share);
 /* Gives the window the time, the configs and the log's start.  Call this before the window is used,
@@ -158,6 +162,15 @@ void share_gauges_add_totals(struct share_partition *share);
 struct share_progress share_progress_of(const struct share_partition *share);
 /* Allows one line a minute for each group and cause. */
 bool share_may_log(const struct share_partition *share, const char *cause);
+
+/* ---- share_holds.c ---- */
+
+/* Gives a new state its hold on retention, and follows the config that turns the hold off. */
+void share_holds_follow(struct share_partition *share);
+/* Call this when the state is deleted. */
+void share_holds_remove(struct share_partition *share);
+/* Returns the time until retention drops unfinished records, or -1 when none is overdue. */
+int64_t share_holds_grace_left_ms(const struct share_partition *share);
 
 /* ---- share_locks.c ---- */
 

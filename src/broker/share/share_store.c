@@ -146,6 +146,7 @@ static void answered(struct share_call *call, const struct tell_shares_request *
     } else if (answer->error_code != WIRE_ERROR_NONE) {
         /* the coordinator moves: the call is repeated */
     } else if (action == SHARE_STORE_DELETE) {
+        share_holds_remove(share);
         share_orders_end(share, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, true);
         share_partition_drop(share, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
     } else if (action == SHARE_STORE_WRITE || load(share, answer->value)) {

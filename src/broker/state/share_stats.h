@@ -20,6 +20,8 @@ struct share_stats {
     struct counter acquired;
     struct counter retrying;
     struct counter archiving;
+    struct counter parked;
+    struct counter overdue_partitions;
     struct counter oldest_age_ms;
     /* Records so far (struct share_totals): */
     struct counter delivered;

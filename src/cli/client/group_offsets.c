@@ -282,8 +282,10 @@ static int16_t request_share_starts(struct admin_client *admin, struct admin_bro
             request.topics[request.topics_count++].partitions = &rows[i];
         }
         request.topics[request.topics_count - 1].partitions_count++;
-        rows[i] = (struct alter_share_group_offsets_request_partition){
-            item->partition, item->offset, item->share_state};
+        rows[i] =
+            (struct alter_share_group_offsets_request_partition){.partition_index = item->partition,
+                                                                 .start_offset = item->offset,
+                                                                 .state = item->share_state};
     }
     if (!ADMIN_CALL(admin, coordinator, alter_share_group_offsets, &request, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;

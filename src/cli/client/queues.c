@@ -89,11 +89,12 @@ static json_t *make_outcomes(const struct describe_share_group_offsets_response_
     int64_t dropped =
         from->dropped_by_attempts + from->dropped_by_retention + from->dropped_by_compaction;
     return json_pack(
-        "{so so so so so so so ss?}", "waiting",
-        tool_json_number(from->acquired >= 0 ? from->lag - from->acquired : -1), "accepted",
-        tool_json_number(from->accepted), "dead_letters", tool_json_number(from->dead_letters),
-        "dropped", tool_json_number(dropped), "dropped_by_attempts",
-        tool_json_number(from->dropped_by_attempts), "dropped_by_retention",
+        "{so so so so so so so so so ss?}", "waiting",
+        tool_json_number(from->acquired >= 0 ? from->lag - from->acquired : -1), "parked",
+        tool_json_number(from->acquired >= 0 ? from->parked : -1), "grace_ms",
+        tool_json_number(from->grace_left_ms), "accepted", tool_json_number(from->accepted),
+        "dead_letters", tool_json_number(from->dead_letters), "dropped", tool_json_number(dropped),
+        "dropped_by_attempts", tool_json_number(from->dropped_by_attempts), "dropped_by_retention",
         tool_json_number(from->dropped_by_retention), "dropped_by_compaction",
         tool_json_number(from->dropped_by_compaction), "obstacle",
         from->obstacle != SHARE_OBSTACLE_NONE ? share_obstacle_text(from->obstacle) : NULL);
@@ -216,8 +217,10 @@ bool queues_fetch_state(struct admin_client *admin, struct group *queue, struct 
                              request_state, &asked);
 }
 
+enum total { SUM, LARGEST, SMALLEST };
+
 /* A figure of the queue is unknown when a partition has not answered, or none knows it. */
-static void add_figure(json_t *document, const char *name, bool is_sum)
+static void add_figure(json_t *document, const char *name, enum total total)
 {
     long long figure = -1;
     bool is_whole = true;
@@ -225,7 +228,10 @@ static void add_figure(json_t *document, const char *name, bool is_sum)
         long long number = member_number(row, name);
         is_whole = is_whole && json_object_get(row, "error") == NULL;
         if (number >= 0) {
-            figure = is_sum ? MAX(figure, 0) + number : MAX(figure, number);
+            figure = figure < 0         ? number
+                     : total == SUM     ? figure + number
+                     : total == LARGEST ? MAX(figure, number)
+                                        : MIN(figure, number);
         }
     }
     json_object_set_new(document, name, tool_json_number(is_whole ? figure : -1));
@@ -242,6 +248,7 @@ bool queues_describe(struct admin_client *admin, struct group *queue)
                                        "retrying",
                                        "dead_letters_waiting",
                                        "waiting",
+                                       "parked",
                                        "accepted",
                                        "dead_letters",
                                        "dropped",
@@ -249,9 +256,10 @@ bool queues_describe(struct admin_client *admin, struct group *queue)
                                        "dropped_by_retention",
                                        "dropped_by_compaction"};
     for (size_t i = 0; i < sizeof sums / sizeof sums[0]; i++) {
-        add_figure(queue->document, sums[i], true);
+        add_figure(queue->document, sums[i], SUM);
     }
-    add_figure(queue->document, "oldest_ms", false);
+    add_figure(queue->document, "oldest_ms", LARGEST);
+    add_figure(queue->document, "grace_ms", SMALLEST);
     json_object_set_new(queue->document, "obstacle", json_null());
     FOR_EACH_ITEM (row, json_object_get(queue->document, "partitions")) {
         if (json_is_string(json_object_get(row, "obstacle"))) {

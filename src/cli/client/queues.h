@@ -13,7 +13,8 @@
 /* Replaces the group's document by {queue, state, coordinator, members: [{member, client, host,
  * assigned}], partitions: [{topic, partition, start, figures}], figures}.  The figures are lag,
  * in_flight, retrying, dead_letters_waiting and oldest_ms, the age of the oldest unfinished record.
- * Further ones are waiting, accepted, dead_letters, dropped, dropped_by_... and the text obstacle.
+ * Further ones are waiting, parked, accepted, dead_letters, dropped, dropped_by_..., the text
+ * obstacle, and grace_ms, the time until retention drops unfinished records.
  * A queue that does not exist has the state "Dead".  Returns false after a message. */
 bool queues_describe(struct admin_client *admin, struct group *queue);
 /* Does the same, and also returns false after a message when the queue does not exist. */

@@ -7,12 +7,18 @@
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 #include "cli/tool/table.h"
+#include "cli/tool/units.h"
 
 #include <stdio.h>
 
 static enum colour waiting_colour(const json_t *row)
 {
     return member_number(row, "dead_letters_waiting") > 0 ? COLOUR_RED : COLOUR_NONE;
+}
+
+static enum colour parked_colour(const json_t *row)
+{
+    return member_number(row, "parked") > 0 ? COLOUR_RED : COLOUR_NONE;
 }
 
 static enum colour dropped_colour(const json_t *row)
@@ -26,6 +32,17 @@ static void print_warnings(const struct tool_options *options, const json_t *que
         fflush(stdout);
         tool_fail("%s: %s", member_text(queue, "queue"), member_text(queue, "obstacle"));
     }
+    if (!options->json && member_number(queue, "parked") > 0) {
+        fflush(stdout);
+        tool_fail("%s has parked %lld messages; flotilla queue redrive releases them",
+                  member_text(queue, "queue"), member_number(queue, "parked"));
+    }
+    if (!options->json && json_is_integer(json_object_get(queue, "grace_ms"))) {
+        fflush(stdout);
+        tool_fail("%s has unfinished messages past their retention, and drops them in %s",
+                  member_text(queue, "queue"),
+                  units_duration(member_number(queue, "grace_ms")).text);
+    }
     if (!options->json && !options->prefers_tables && member_number(queue, "dropped") > 0) {
         tool_fail("%s has dropped %lld messages; -o table shows them", member_text(queue, "queue"),
                   member_number(queue, "dropped"));
@@ -37,6 +54,7 @@ static void print_warnings(const struct tool_options *options, const json_t *que
     {">LAG", .count = "lag"}, \
     {">WAITING", .count = "waiting"}, \
     {">HELD", .count = "in_flight"}, \
+    {">PARKED", .count = "parked", .colour = parked_colour}, \
     {">ACCEPTED", .count = "accepted"}, \
     {">DEAD LETTERS", .count = "dead_letters"}, \
     {">DROPPED", .count = "dropped", .colour = dropped_colour}, \
@@ -195,7 +213,8 @@ static int run_queue_describe(const struct tool_options *options)
 }
 
 #define FIGURES                                                                                    \
-    "LAG counts all unfinished messages: those WAITING, and those HELD by workers.\n"              \
+    "LAG counts the messages that are WAITING, or HELD by workers.  PARKED ones were\n"            \
+    "rejected or are out of attempts, and wait for flotilla queue redrive.\n"                      \
     "In a pipe, add -o table for these and the finished ones.  Without it, GIVEN UP\n"             \
     "counts only the messages that wait for the dead-letter topic."
 

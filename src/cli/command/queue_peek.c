@@ -18,6 +18,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #define COUNT_DEFAULT 100
@@ -35,6 +36,8 @@ struct span {
 struct peek {
     struct redrive_client client;
     int64_t count_left;
+    bool parks;       /* the jobs that are given up wait for no dead letter */
+    bool only_parked; /* --parked */
     json_t *rows;
     struct arena arena; /* for one job at a time */
     struct span *spans; /* the unfinished offsets of one partition */
@@ -97,6 +100,9 @@ static void show(struct peek *peek, const struct message *job, json_t *more)
 
 static void add_span(struct peek *peek, struct span span)
 {
+    if (peek->only_parked && strcmp(span.state, "parked") != 0) {
+        return;
+    }
     array_reserve(peek->spans, peek->span_capacity, peek->span_count + 1);
     peek->spans[peek->span_count++] = span;
 }
@@ -108,12 +114,12 @@ static int compare_spans(const void *left, const void *right)
     return (first > second) - (first < second);
 }
 
-static const char *name_state(enum share_record_state state, int attempts)
+static const char *name_state(const struct peek *peek, enum share_record_state state, int attempts)
 {
     if (state == SHARE_AVAILABLE) {
         return attempts > 0 ? "retrying" : "waiting";
     }
-    return state == SHARE_ACQUIRED ? "held" : "given-up";
+    return state == SHARE_ACQUIRED ? "held" : peek->parks ? "parked" : "given-up";
 }
 
 static void add_window(struct peek *peek, const struct share_window *window)
@@ -121,21 +127,23 @@ static void add_window(struct peek *peek, const struct share_window *window)
     for (uint32_t i = 0; i < window->ranges.count; i++) {
         const struct share_range *range = &window->ranges.at[i];
         add_span(peek, (struct span){{range->first_offset, range->end_offset},
-                                     name_state(range->state, range->delivery_count),
+                                     name_state(peek, range->state, range->delivery_count),
                                      range->delivery_count});
     }
     for (uint32_t i = 0; i < window->deferred.list_count; i++) {
         const struct share_deferred_list *list = &window->deferred.lists[i];
         int attempts = list->kind.delivery_count;
         const char *state =
-            name_state(list->kind.is_archiving ? SHARE_ARCHIVING : SHARE_AVAILABLE, attempts);
+            name_state(peek, list->kind.is_archiving ? SHARE_ARCHIVING : SHARE_AVAILABLE, attempts);
         for (uint32_t j = list->records.first; j < list->records.end; j++) {
             int64_t offset = list->records.at[j].offset;
             add_span(peek, (struct span){{offset, offset + 1}, state, attempts});
         }
     }
     add_span(peek, (struct span){{window->end_offset, INT64_MAX}, "waiting", 0});
-    qsort(peek->spans, peek->span_count, sizeof *peek->spans, compare_spans);
+    if (peek->span_count > 1) {
+        qsort(peek->spans, peek->span_count, sizeof *peek->spans, compare_spans);
+    }
 }
 
 /* Older brokers tell only the start offset. */
@@ -160,8 +168,11 @@ static size_t show_spans(struct peek *peek, struct log_cursor *cursor, size_t ne
 {
     const struct message *job;
     while (peek->count_left > 0 && (job = log_cursor_next(cursor)) != NULL) {
-        while (peek->spans[next].offsets.end <= job->offset) {
-            next++; /* the last span has no end */
+        while (next < peek->span_count && peek->spans[next].offsets.end <= job->offset) {
+            next++;
+        }
+        if (next == peek->span_count) {
+            break;
         }
         const struct span *span = &peek->spans[next];
         if (job->offset >= span->offsets.start) {
@@ -204,6 +215,7 @@ static bool peek_jobs(struct peek *peek, struct group *queue)
 {
     struct partition_set partitions = {0};
     bool is_whole = true;
+    peek->parks = member_number(queue->document, "parked") > 0;
     groups_add_partitions(peek->client.admin, json_object_get(queue->document, "partitions"),
                           &partitions);
     for (int32_t i = 0; i < partitions.count && peek->count_left > 0; i++) {
@@ -252,7 +264,9 @@ static int run_queue_peek(const struct tool_options *options)
     if (name == NULL) {
         return tool_usage("queue peek needs a queue");
     }
-    if (!tool_take_number(options, "--count", 1, INT64_MAX, &peek.count_left)) {
+    peek.only_parked = tool_has_flag(options, "--parked");
+    if (!tool_take_number(options, "--count", 1, INT64_MAX, &peek.count_left) ||
+        !tool_check_exclusive(options, "--parked --dead-letters")) {
         return TOOL_USAGE;
     }
     struct groups queues = {0};
@@ -281,10 +295,11 @@ const struct tool_command command_queue_peek = {
     .name = "peek",
     .usage = "QUEUE",
     .text = "Shows the unfinished messages of a queue, and costs them no attempt.",
-    .details = "A message is waiting, held by a worker, retrying, or given-up until its dead\n"
-               "letter is written.  -o json prints whole messages, one a line.",
+    .details = "A message is waiting, held by a worker, retrying, parked, or given-up until its\n"
+               "dead letter is written.  -o json prints whole messages, one a line.",
     .options =
         TOOL_OPTIONS({"--count", 'n', "N", "stop after N messages (default 100)"},
+                     {"--parked", 0, NULL, "show only the messages that a redrive would release"},
                      {"--dead-letters", 0, NULL, "show the messages that a redrive would send"}),
     .examples = TOOL_EXAMPLES("flotilla queue peek workers",
                               "flotilla queue peek workers --dead-letters -o json"),

@@ -1,12 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * queue_redrive.c -- flotilla queue redrive: sends the dead letters of a queue back to its topics.
+ * queue_redrive.c -- flotilla queue redrive: releases the parked jobs of a queue, or sends its dead
+ * letters back to its topics.
  */
 #include "cli/client/queues.h"
 #include "cli/client/redrive_client.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
+
+static void report(const struct tool_options *options, const struct redrive_order *order,
+                   const struct redrive_result *result)
+{
+    json_t *row = json_pack("{so sI sI sI sI sb}", "queue", tool_json_text(order->queue), "sent",
+                            result->sent, "skipped", result->skipped, "repeated", result->repeated,
+                            "released", result->released, "dry_run", order->is_dry_run);
+    if (*result->topic == 0) {
+        tool_report(options, row, "%s %lld parked message%s of %s\n",
+                    order->is_dry_run ? "would release" : "released", result->released,
+                    result->released == 1 ? "" : "s", tool_shown(order->queue));
+    } else {
+        tool_report(options, row, "%s %lld dead letter%s of %s back\n",
+                    order->is_dry_run ? "would send" : "sent", result->sent,
+                    result->sent == 1 ? "" : "s", tool_shown(order->queue));
+    }
+}
 
 static int redrive(struct admin_client *admin, const struct redrive_order *order)
 {
@@ -17,6 +35,9 @@ static int redrive(struct admin_client *admin, const struct redrive_order *order
     progress_catch_interrupts();
     if (!redrive_run(&host, order, &result)) {
         tool_fail("%s", result.problem);
+        if (result.released > 0) {
+            report(admin->options, order, &result);
+        }
         if (result.sent > 0 || result.may_skip) {
             tool_fail("%s %lld back before that; the next run goes on from there%s", done,
                       result.sent,
@@ -27,12 +48,7 @@ static int redrive(struct admin_client *admin, const struct redrive_order *order
     if (result.repeated > 0 && !admin->options->json) {
         tool_fail("%lld of the letters only repeated earlier ones", result.repeated);
     }
-    tool_report(admin->options,
-                json_pack("{so sI sI sI sb}", "queue", tool_json_text(order->queue), "sent",
-                          result.sent, "skipped", result.skipped, "repeated", result.repeated,
-                          "dry_run", order->is_dry_run),
-                "%s %lld dead letter%s of %s back\n", done, result.sent,
-                result.sent == 1 ? "" : "s", tool_shown(order->queue));
+    report(admin->options, order, &result);
     return result.skipped == 0 && !progress_is_interrupted() ? TOOL_DONE : TOOL_FAILED;
 }
 
@@ -60,11 +76,13 @@ const struct tool_command command_queue_redrive = {
     .group = "queue",
     .name = "redrive",
     .usage = "QUEUE",
-    .text = "Sends a queue's dead letters back to their partitions as new messages.",
-    .details = "Each letter goes back once: the consumer group QUEUE.redrive keeps the place.\n"
-               "Other readers of the topic get the messages again too.",
+    .text = "Gives a queue's parked messages or dead letters new attempts.",
+    .details = "A queue without a dead-letter topic parks the messages that it gives up.  They\n"
+               "are released in place, also while workers run.\n"
+               "Dead letters go back to their partitions as new messages, which other readers\n"
+               "get too.  Each goes back once: the consumer group QUEUE.redrive keeps the place.",
     .options =
-        TOOL_OPTIONS({"--count", 'n', "N", "stop after N letters"},
+        TOOL_OPTIONS({"--count", 'n', "N", "stop after N messages"},
                      {"--skip-failed", 0, NULL, "leave out letters that are damaged or refused"},
                      {"--dry-run", 0, NULL, "show what would happen, and change nothing"}),
     .examples = TOOL_EXAMPLES("flotilla queue redrive workers --count 10"),

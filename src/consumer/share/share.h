@@ -15,6 +15,10 @@
 
 #include "consumer/modern/modern.h"
 
+/* A new group with a longer id is refused, because its partitions could not name it in a hold on
+ * retention (share/hold.h). */
+#define SHARE_GROUP_ID_BYTES_MAX 400
+
 /* ---- The host ---- */
 
 /* Initializes or deletes the state of a group in partitions of one topic.  The table owns a task.

@@ -55,6 +55,9 @@ enum wire_error share_group_open(struct consumer_table *table, struct wire_strin
         return WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
     }
     if (may_make && (found == NULL || is_vacant(found))) {
+        if (group_id.length > SHARE_GROUP_ID_BYTES_MAX) {
+            return WIRE_ERROR_INVALID_GROUP_ID;
+        }
         found = found != NULL ? found : consumer_group_make(table, group_id);
         (void)share_group_new(found);
         note_all(found);

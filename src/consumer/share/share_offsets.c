@@ -251,20 +251,13 @@ bool share_prepare_deletion(struct consumer_group *group, struct consumer_group_
     return true;
 }
 
-static bool is_gone(const struct share_topic *topic)
-{
-    const struct modern_host *host = &topic->group->table->modern_host;
-    struct modern_topic found;
-    return !host->topic_by_id(host->owner, &topic->id, &found) &&
-           topic->group->modern->member_count == 0;
-}
-
-/* A group keeps its place in a topic for as long as the topic exists, as in Kafka. */
+/* Unlike in Kafka, a group also remembers its deleted topics.  A topic may be made anew at any time
+ * while the group has no members, and the group must then begin at the first record. */
 bool share_may_expire(struct consumer_group *group)
 {
     if (modern_metadata_version(group->table) != 0 && !group->table->doubts_metadata) {
         share_claim_added(group);
-        share_remove_topics(group, is_gone);
+        share_forget_awaited(group);
     }
     return group->share->topics.count == 0 && list_is_empty(&group->share->waiters);
 }

@@ -33,7 +33,8 @@ enum share_readiness {
     SHARE_PARTITION_ADDED,
 };
 
-/* A topic in which the group may have state. */
+/* A topic in which the group may have state.  A topic that members await has a stand-in id and no
+ * partitions.  When it is created, it replaces this entry as it would replace a deleted topic. */
 struct share_topic {
     struct consumer_group *group;
     struct uuid id;
@@ -71,9 +72,8 @@ struct share_topic *share_topic_make(struct consumer_group *group, const struct 
                                      struct wire_string name, int32_t partition_count);
 /* Cancels the task of a topic that is no longer in the group's table, and frees the topic. */
 void share_topic_free(struct share_topic *topic);
-/* Forgets the topics that no longer need to be remembered. */
-void share_remove_topics(struct consumer_group *group,
-                         bool (*is_over)(const struct share_topic *topic));
+/* Forgets the topics that have never existed, and to which no member subscribes any more. */
+void share_forget_awaited(struct consumer_group *group);
 /* Notes that the record of the topics has changed, and that tasks may be due. */
 void share_note_topics(struct consumer_group *group);
 /* Claims the partitions that known topics have gained, and topics that were made anew. */

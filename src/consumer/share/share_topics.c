@@ -64,8 +64,8 @@ void share_note_topics(struct consumer_group *group)
     consumer_group_wake_at(group, group->table->now_ms);
 }
 
-void share_remove_topics(struct consumer_group *group,
-                         bool (*is_over)(const struct share_topic *topic))
+static void remove_topics(struct consumer_group *group,
+                          bool (*is_over)(const struct share_topic *topic))
 {
     struct share_group *share = group->share;
     struct share_topic **over = NULL;
@@ -131,7 +131,7 @@ void share_claim_added(struct consumer_group *group)
     }
     memory_free(found);
     if (!group->table->doubts_metadata) {
-        share_remove_topics(group, is_replaced);
+        remove_topics(group, is_replaced);
         share->followed_version = modern_metadata_version(group->table);
     }
 }
@@ -148,6 +148,17 @@ void share_follow_topics(struct consumer_table *table)
     }
 }
 
+/* The first records of the topic may come before the group has heard of its creation.  Remembering
+ * the name makes the group begin at offset 0 then, whatever share.auto.offset.reset says. */
+static void await_topic(struct consumer_group *group, struct wire_string name)
+{
+    const struct uuid id = migration_stand_in(name);
+    if (share_topic_find(group, &id) == NULL) {
+        (void)share_topic_make(group, &id, name, 0);
+        share_note_topics(group);
+    }
+}
+
 static void claim_subscribed(struct consumer_group *group)
 {
     const struct modern_host *host = &group->table->modern_host;
@@ -156,6 +167,7 @@ static void claim_subscribed(struct consumer_group *group)
     while ((name = map_next(&group->modern->names, &position)) != NULL) {
         struct modern_topic found;
         if (!host->topic_by_name(host->owner, consumer_text_view(&name->text), &found)) {
+            await_topic(group, consumer_text_view(&name->text));
             continue;
         }
         struct share_topic *topic =
@@ -205,6 +217,17 @@ static bool is_subscribed(const struct share_topic *topic)
 {
     struct wire_string name = consumer_text_view(&topic->name);
     return map_get_bytes(&topic->group->modern->names, name.data, (size_t)name.length) != NULL;
+}
+
+static bool is_awaited_in_vain(const struct share_topic *topic)
+{
+    const struct uuid id = migration_stand_in(consumer_text_view(&topic->name));
+    return uuid_equal(&topic->id, &id) && !is_subscribed(topic);
+}
+
+void share_forget_awaited(struct consumer_group *group)
+{
+    remove_topics(group, is_awaited_in_vain);
 }
 
 static bool is_due(const struct share_topic *topic, int32_t partition)
@@ -301,7 +324,7 @@ static void take_results(struct consumer_group *group)
             plan_deletion(topic);
         }
     }
-    share_remove_topics(group, is_deleted);
+    remove_topics(group, is_deleted);
 }
 
 void share_advance_topics(struct consumer_group *group)

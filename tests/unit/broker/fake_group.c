@@ -689,6 +689,11 @@ uint64_t log_first_index(const struct log *log)
     return 1;
 }
 
+uint64_t log_last_index(const struct log *log)
+{
+    return log->next_offset;
+}
+
 uint64_t log_offset_after(const struct log *log, uint64_t index)
 {
     (void)log;

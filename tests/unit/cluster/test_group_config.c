@@ -16,6 +16,7 @@
 
 static struct group_config_bounds bounds = {{{1, 0, 9}, {20, 10, 60}, {70, 50, 90}}};
 static struct cluster_metadata *metadata;
+static int64_t wall_ms;
 
 static void raise_level(int16_t level)
 {
@@ -52,7 +53,7 @@ static enum wire_error plan(const char *group, const char *name, const char *val
         {name, (int32_t)strlen(name), value, value != NULL ? (int32_t)strlen(value) : -1},
         value != NULL ? CLUSTER_CONFIG_SET : CLUSTER_CONFIG_DELETE};
     const struct group_config_request request = {
-        wire_string_from(group), &alteration, 1, false, bounds, 0};
+        wire_string_from(group), &alteration, 1, false, bounds, wall_ms};
     struct cluster_problem problem;
     wire_writer_init(record, 64);
     cluster_plan_alter_group_config(metadata, &request, record, &problem);
@@ -205,6 +206,47 @@ static void test_durations_are_read_as_java_reads_them(void **state)
     assert_int_equal(set("a", RESET, "none"), WIRE_ERROR_INVALID_CONFIG);
 }
 
+static void assert_start(const char *text)
+{
+    const struct group_config *config = cluster_group_config(metadata, wire_string_from("a"));
+    assert_true(
+        wire_string_equal(group_config_text(config, GROUP_CONFIG_SHARE_OFFSET_RESET), text));
+}
+
+static void test_a_queue_begins_at_the_time_of_its_first_config(void **state)
+{
+    (void)state;
+    raise_level(CLUSTER_LEVEL_WITNESSES);
+    assert_int_equal(set("a", RESET, "by_timestamp:5"), WIRE_ERROR_INVALID_CONFIG);
+    assert_int_equal(set("b", DEAD_LETTERS, "dlq.jobs"), WIRE_ERROR_NONE);
+    assert_false(
+        cluster_group_config_next(metadata, NULL)->is_set[GROUP_CONFIG_SHARE_OFFSET_RESET]);
+    raise_level(CLUSTER_LEVEL_SAFE_DEFAULTS);
+    assert_int_equal(set("a", RESET, "by_timestamp:"), WIRE_ERROR_INVALID_CONFIG);
+    assert_int_equal(set("a", RESET, "by_timestamp:5s"), WIRE_ERROR_INVALID_CONFIG);
+    assert_int_equal(set("a", SESSION, "80"), WIRE_ERROR_NONE);
+    assert_start("latest");
+    for (wall_ms = 1800000000000; wall_ms < 1800000000002; wall_ms++) {
+        assert_int_equal(set("a", DEAD_LETTERS, "dlq.jobs"), WIRE_ERROR_NONE);
+        assert_start("by_timestamp:1800000000000");
+    }
+    const struct cluster_config_alteration only = {{DEAD_LETTERS, sizeof DEAD_LETTERS - 1, "", 0},
+                                                   CLUSTER_CONFIG_SET};
+    const struct group_config_request all = {
+        wire_string_from("a"), &only, 1, true, bounds, wall_ms};
+    struct cluster_problem problem;
+    struct wire_writer record;
+    wire_writer_init(&record, 64);
+    cluster_plan_alter_group_config(metadata, &all, &record, &problem);
+    fixture_apply(metadata, &record);
+    assert_start("by_timestamp:1800000000000");
+    assert_int_equal(set("a", DEAD_LETTERS, NULL), WIRE_ERROR_NONE);
+    assert_int_equal(cluster_group_config_count(metadata), 1);
+    assert_int_equal(set("a", RESET, "latest"), WIRE_ERROR_NONE);
+    assert_int_equal(set("a", DEAD_LETTERS, "dlq.jobs"), WIRE_ERROR_NONE);
+    assert_start("latest");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -217,6 +259,8 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(
             test_texts_and_booleans_outlast_other_changes_and_a_snapshot, begin, end),
+        cmocka_unit_test_setup_teardown(test_a_queue_begins_at_the_time_of_its_first_config, begin,
+                                        end),
         cmocka_unit_test_setup_teardown(test_durations_are_read_as_java_reads_them, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -314,7 +314,7 @@ static void test_the_next_coordinator_completes_a_deletion(void **state)
     work_and_leave(1);
 }
 
-static void test_a_group_expires_only_with_its_topics(void **state)
+static void test_a_group_outlasts_its_deleted_topics(void **state)
 {
     (void)state;
     work_and_leave(1);
@@ -323,6 +323,18 @@ static void test_a_group_expires_only_with_its_topics(void **state)
     stage_finish_writes(stage);
     assert_int_equal(listed(), T0);
     stage_set_topic(stage, 0, 0);
+    consumer_table_expire(stage->table);
+    stage_finish_writes(stage);
+    stage_fail_over(stage, 0, STAGE_APPLIED);
+    assert_string_equal(stage_view(stage).state, "Empty");
+}
+
+static void test_a_group_whose_topic_never_comes_expires(void **state)
+{
+    (void)state;
+    stage_set_topic(stage, 0, 0);
+    work_and_leave(1);
+    stage_pass(stage, 10 * STAGE_RETENTION_MS);
     consumer_table_expire(stage->table);
     stage_finish_writes(stage);
     stage_fail_over(stage, 0, STAGE_APPLIED);
@@ -407,7 +419,8 @@ int main(void)
         share_test(test_the_kinds_of_groups_share_their_names),
         share_test(test_only_an_empty_group_is_reset_or_deleted),
         share_test(test_the_next_coordinator_completes_a_deletion),
-        share_test(test_a_group_expires_only_with_its_topics),
+        share_test(test_a_group_outlasts_its_deleted_topics),
+        share_test(test_a_group_whose_topic_never_comes_expires),
         share_test(test_random_histories_settle),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

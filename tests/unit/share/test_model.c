@@ -60,7 +60,9 @@ static void fail_record(const struct play *play, struct record *record, bool is_
 {
     const struct share_rules *rules = &play->window.rules;
     bool is_dead = is_rejected || record->count >= rules->delivery_count_limit;
-    record->fate = !is_dead ? AVAILABLE : rules->has_dead_letters ? ARCHIVING : FINISHED;
+    record->fate = !is_dead                                ? AVAILABLE
+                   : rules->give_up != SHARE_GIVE_UP_DROPS ? ARCHIVING
+                                                           : FINISHED;
     record->due_ms = backoff_end(play, record->count);
     record->is_unsaved = true;
 }
@@ -329,7 +331,7 @@ static void play_seed(uint64_t seed)
     rules->unfinished_max = 1 + (int32_t)draw(play, 60);
     rules->backoff_ms = (int32_t)draw(play, 3) * 10;
     rules->backoff_max_ms = 50;
-    rules->has_dead_letters = draw(play, 2) == 0;
+    rules->give_up = draw(play, 2) == 0 ? SHARE_GIVE_UP_WRITES_LETTER : SHARE_GIVE_UP_DROPS;
     share_window_reset(&play->window, 0);
     save(play);
     for (int i = 0; i < STEPS; i++) {

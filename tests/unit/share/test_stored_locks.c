@@ -27,6 +27,7 @@ struct job {
     bool is_inherited;
     bool is_dead;
     bool is_finished;
+    bool was_parked; /* and so is out of the order of its key */
 };
 
 struct play {
@@ -96,9 +97,10 @@ static void deliver(struct play *play, uint64_t member, int64_t offset, int coun
     assert_true(job->member == 0 || (job->is_inherited && job->member == member));
     assert_true(job->due_ms <= play->window.now_ms);
     assert_int_equal(count, job->count + (job->member == 0));
-    *job = (struct job){.member = member, .count = count};
+    *job = (struct job){.member = member, .count = count, .was_parked = job->was_parked};
     for (int64_t i = 0; play->window.rules.orders_keys && i < offset; i++) {
-        if (play->keys[i].key == play->keys[offset].key && play->keys[i].key != SHARE_KEY_NONE) {
+        if (play->keys[i].key == play->keys[offset].key && play->keys[i].key != SHARE_KEY_NONE &&
+            !play->jobs[i].was_parked) {
             assert_true(play->jobs[i].is_finished || play->jobs[i].is_dead);
         }
     }
@@ -141,6 +143,7 @@ static void acknowledge(struct play *play, uint64_t member)
         list[count++] = (struct share_acknowledgement){offset, offset, type, 1};
         *job = (struct job){.due_ms = play->window.now_ms + (rules->backoff_ms << (job->count - 1)),
                             .count = job->count,
+                            .was_parked = job->was_parked,
                             .is_dead =
                                 *type == SHARE_REJECT || job->count == rules->delivery_count_limit};
         if (*type == SHARE_ACCEPT) {
@@ -172,6 +175,18 @@ static void write_letters(struct play *play)
         }
     }
     share_window_archive(&play->window, letters, count);
+}
+
+static void unpark(struct play *play)
+{
+    int64_t count = 0;
+    for (struct job *job = play->jobs; job != play->jobs + OFFSETS; job++) {
+        count += job->is_dead;
+        *job = job->is_dead ? (struct job){.was_parked = true} : *job;
+    }
+    int64_t part = draw(play, count + 1);
+    assert_int_equal(share_window_unpark(&play->window, part), part);
+    assert_int_equal(share_window_unpark(&play->window, INT64_MAX), count - part);
 }
 
 /* The members from member_count on have left. */
@@ -229,6 +244,10 @@ static void take_step(struct play *play, bool has_faults)
         fetch(play, member);
     } else if (choice < 36) {
         acknowledge(play, member);
+    } else if (play->window.rules.give_up == SHARE_GIVE_UP_PARKS) {
+        if (choice == 39) {
+            unpark(play);
+        }
     } else if (play->writes_letters || !has_faults) {
         write_letters(play);
     }
@@ -249,7 +268,7 @@ static struct play *begin(uint64_t seed)
                                               .backoff_ms = 1000,
                                               .backoff_max_ms = INT32_MAX,
                                               .deferred_max = SHARE_DEFERRED_MAX,
-                                              .has_dead_letters = true,
+                                              .give_up = SHARE_GIVE_UP_WRITES_LETTER,
                                               .stores_locks = true};
     share_table_init(&play->table, SIZE_MAX);
     share_window_reset(&play->window, 0);
@@ -278,6 +297,7 @@ static void test_every_job_is_accounted_for_and_ends(void **state)
         rules->backoff_ms = (int32_t)draw(play, 3) * 100;
         rules->deferred_max = draw(play, 3) == 0 ? 50 : SHARE_DEFERRED_MAX;
         play->writes_letters = draw(play, 2) == 0;
+        rules->give_up = seed % 4 == 0 ? SHARE_GIVE_UP_PARKS : SHARE_GIVE_UP_WRITES_LETTER;
         for (int64_t offset = 0; offset < OFFSETS; offset++) {
             play->keys[offset] =
                 (struct share_record_key){offset, SHARE_KEY_NONE + 16 * (uint64_t)draw(play, 200)};
@@ -311,6 +331,64 @@ static void test_waiting_retries_neither_fill_the_window_nor_each_write(void **s
     change_leader(play, 0);
     assert_int_equal(share_window_counts(&play->window).retrying, WRITES);
     assert_int_equal(share_window_next_ms(&play->window), 1000);
+    end(play);
+}
+
+static void test_parked_records_leave_the_window_and_come_back_in_portions(void **state)
+{
+    enum { PARKED = 20000, TAKEN = 100 };
+    static const int8_t reject = SHARE_REJECT;
+    struct play *play = begin(0);
+    struct share_window *window = &play->window;
+    (void)state;
+    window->rules.give_up = SHARE_GIVE_UP_PARKS;
+    for (int64_t offset = 0; offset < PARKED; offset += TAKEN) {
+        const struct share_acknowledgement all = {offset, offset + TAKEN - 1, &reject, 1};
+        struct share_claim claim = {.holder = {1, 1}};
+        share_window_acquire(window, &claim, (struct share_span){offset, offset + TAKEN});
+        assert_int_equal(share_window_acknowledge(window, claim.holder, &all, 1), WIRE_ERROR_NONE);
+        share_window_set_time(window, offset);
+        (void)store(play, SHARE_STORE_WRITE);
+        memory_free(claim.acquired);
+    }
+    change_leader(play, 0);
+    share_window_set_time(window, INT32_MAX);
+    assert_int_equal(window->ranges.count, 0);
+    assert_int_equal(share_window_next_ms(window), INT64_MAX);
+    assert_int_equal(share_window_parked(window), PARKED);
+    assert_int_equal(share_window_start_offset(window), 0);
+    assert_int_equal(share_window_first_unparked(window), PARKED);
+    assert_int_equal(share_window_unpark(window, INT64_MAX), PARKED);
+    assert_int_equal(share_window_first_unparked(window), 0);
+    assert_int_equal(share_window_room(window), window->rules.unfinished_max / 2);
+    end(play);
+}
+
+static void test_an_unparked_record_waits_for_the_held_one_of_its_key(void **state)
+{
+    static const int8_t types[] = {SHARE_REJECT, SHARE_ACCEPT};
+    static const struct share_record_key keys[] = {{0, SHARE_KEY_HASH_MIN},
+                                                   {1, SHARE_KEY_HASH_MIN}};
+    struct play *play = begin(0);
+    struct share_window *window = &play->window;
+    struct share_claim claim = {.holder = {1, 1}, .records_left = 2, .is_exact = true};
+    (void)state;
+    window->rules.give_up = SHARE_GIVE_UP_PARKS;
+    window->rules.orders_keys = true;
+    share_window_set_time(window, 0);
+    share_window_set_keys(window, (struct share_span){0, 2}, keys, 2, true);
+    for (int64_t offset = 0; offset < 2; offset++) {
+        const struct share_acknowledgement verdict = {offset, offset, &types[offset], 1};
+        share_window_acquire(window, &claim, share_window_offer(window, 1, 2, 2, 2));
+        assert_int_equal(share_window_unpark(window, 1), offset);
+        share_window_set_keys(window, (struct share_span){0, 1}, keys, 1, true);
+        assert_int_equal(share_window_offer(window, 1, 2, 2, 2).end_offset, 0);
+        assert_int_equal(share_window_acknowledge(window, claim.holder, &verdict, 1),
+                         WIRE_ERROR_NONE);
+        share_window_set_time(window, 0);
+    }
+    assert_int_equal(share_window_offer(window, 1, 2, 2, 2).end_offset, 1);
+    memory_free(claim.acquired);
     end(play);
 }
 
@@ -442,6 +520,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_job_is_accounted_for_and_ends),
         cmocka_unit_test(test_waiting_retries_neither_fill_the_window_nor_each_write),
+        cmocka_unit_test(test_parked_records_leave_the_window_and_come_back_in_portions),
+        cmocka_unit_test(test_an_unparked_record_waits_for_the_held_one_of_its_key),
         cmocka_unit_test(test_a_state_that_names_an_offset_twice_is_refused),
         cmocka_unit_test(test_a_damaged_window_is_refused),
         cmocka_unit_test(test_offsets_without_a_record_block_no_key),

@@ -47,7 +47,7 @@ static void test_a_poison_record_gets_ever_fewer_neighbours(void **state)
         assert_int_equal(take(*state, 15), sizes[i]);
         share_window_release(*state, OWNER);
     }
-    assert_int_equal(((struct share_window *)*state)->outcomes.of[SHARE_DROPPED_ATTEMPTS], 1);
+    assert_int_equal(share_window_parked(*state), 1);
 }
 
 static void test_the_largest_state_is_bounded_and_can_be_read(void **state)

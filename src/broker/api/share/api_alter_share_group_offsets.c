@@ -2,6 +2,7 @@
  *
  * api_alter_share_group_offsets.c -- AlterShareGroupOffsets (KIP-932): sets the start offsets of a
  * share group without members.  A restore also gives the state behind them, in a tagged field.
+ * With another tagged field, a redrive releases the parked records of any share group.
  *
  * Locality: the shard of the request, except for the section that says otherwise.
  */
@@ -11,6 +12,9 @@
 #include "broker/api/group/group_request.h"
 #include "broker/coordinator/share_host.h"
 #include "broker/coordinator/share_offset_calls.h"
+#include "broker/route/topic_place.h"
+#include "broker/state/broker_shard.h"
+#include "cluster/feature.h"
 #include "consumer/share/share.h"
 #include "share/records.h"
 #include "wire/alter_share_group_offsets.h"
@@ -22,6 +26,7 @@ struct alter_work {
     struct share_change change;
     struct share_offset_calls calls; /* one for each offset of the change */
     struct alter_share_group_offsets_response response;
+    bool unparks;
 };
 
 static void respond(struct coordinator_call *call)
@@ -40,10 +45,14 @@ static void respond(struct coordinator_call *call)
         for (int32_t j = 0; j < topic->partitions_count; j++, item++) {
             topic->topic_id = item->topic_id;
             topic->partitions[j].error_code = (int16_t)item->error;
-            is_changed = is_changed || item->error == WIRE_ERROR_NONE;
+            if (item->error == WIRE_ERROR_NONE) {
+                topic->partitions[j].unpark_count = item->call.unpark_count;
+                is_changed = is_changed || !work->unparks || item->call.unpark_count > 0;
+            }
         }
         if (is_changed) {
-            audit_change(call->request, "reset share group %.*s in topic %.*s",
+            audit_change(call->request, "%s share group %.*s in topic %.*s",
+                         work->unparks ? "release the parked records of" : "reset",
                          call->item.key.length, call->item.key.data, topic->topic_name.length,
                          topic->topic_name.data);
         }
@@ -81,10 +90,45 @@ static void claimed(struct share_change *change)
     share_offset_calls_start(scatter_item_shard(&work->call.item.head), &work->calls);
 }
 
+/* The leaders are not asked about a group without state, so made-up ids cost them nothing. */
+static void unpark(struct alter_work *work, const struct consumer_table *table)
+{
+    struct coordinator_item *item = &work->call.item;
+    struct broker_shard *shard = scatter_item_shard(&item->head);
+    struct modern_assignment known;
+    enum wire_error error =
+        share_list_partitions(table, item->key, coordinator_item_arena(item), &known);
+    if (error != WIRE_ERROR_NONE || known.topic_count == 0) {
+        coordinator_item_done(item,
+                              error != WIRE_ERROR_NONE ? error : WIRE_ERROR_GROUP_ID_NOT_FOUND);
+        return;
+    }
+    for (int32_t i = 0; i < work->change.offset_count; i++) {
+        const struct consumer_offset *offset = &work->change.offsets[i];
+        struct share_offset_item *each = &work->calls.items[i];
+        each->error = offset->error;
+        const struct cluster_topic *topic =
+            each->error == WIRE_ERROR_NONE ? topic_place_by_name(shard, offset->topic, &each->error)
+                                           : NULL;
+        each->call.action = SHARE_OFFSET_UNPARK;
+        each->topic_id = topic != NULL ? topic->id : (struct uuid){{0}};
+        each->partition = offset->partition;
+    }
+    share_offset_calls_start(shard, &work->calls);
+}
+
 /* The resets bypass this coordinator's log, so only a confirmed one may find the group empty. */
 static void perform(struct coordinator_item *item, void *table)
 {
-    share_claim_partitions(table, &container_of(item, struct alter_work, call.item)->change);
+    struct alter_work *work = container_of(item, struct alter_work, call.item);
+    if (!work->unparks) {
+        share_claim_partitions(table, &work->change);
+    } else if (cluster_feature_level(scatter_item_shard(&item->head)->metadata,
+                                     CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_SAFE_DEFAULTS) {
+        unpark(work, table);
+    } else { /* either no record is parked, or this broker's metadata lags */
+        coordinator_item_done(item, WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS);
+    }
 }
 
 /* ---- The request ---- */
@@ -111,6 +155,7 @@ void api_alter_share_group_offsets(struct request *request,
         (struct share_change){.group_id = body->group_id, .offsets = offsets, .done = claimed};
     work->calls = (struct share_offset_calls){
         .group_id = body->group_id, .items = items, .count = count, .done = were_reset};
+    work->unparks = body->unparks_records;
     bool is_allowed = access_will_pass(request, ACCESS_GROUP, body->group_id);
     for (int32_t i = 0; is_allowed && i < body->topics_count; i++) {
         const struct alter_share_group_offsets_request_topic *topic = &body->topics[i];
@@ -120,6 +165,7 @@ void api_alter_share_group_offsets(struct request *request,
             bool is_invalid = denial == WIRE_ERROR_NONE && given->state.length > 0 &&
                               !share_state_starts_at(given->state, given->start_offset);
             items[work->change.offset_count].call.state = given->state;
+            items[work->change.offset_count].call.unpark_count = given->unpark_count;
             offsets[work->change.offset_count++] =
                 (struct consumer_offset){.topic = topic->topic_name,
                                          .partition = given->partition_index,

@@ -56,6 +56,8 @@ static void describe_partition(const struct share_offset_item *item, bool wants_
         described->acquired = progress->acquired;
         described->retrying = progress->retrying;
         described->archiving = progress->archiving;
+        described->parked = progress->parked;
+        described->grace_left_ms = progress->grace_left_ms;
         described->accepted = progress->outcomes.of[SHARE_ACCEPTED];
         described->dead_letters = progress->outcomes.of[SHARE_DEAD_LETTER];
         described->dropped_by_attempts = progress->outcomes.of[SHARE_DROPPED_ATTEMPTS];
