@@ -12,6 +12,7 @@
 #include "wire/add_offsets_to_txn.h"
 #include "wire/add_partitions_to_txn.h"
 #include "wire/alter_partition_reassignments.h"
+#include "wire/alter_share_group_offsets.h"
 #include "wire/api_versions.h"
 #include "wire/claim_archive.h"
 #include "wire/consumer_group_heartbeat.h"

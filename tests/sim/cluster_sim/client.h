@@ -65,6 +65,7 @@ enum client_result { CLIENT_ANSWERED, CLIENT_UNSENT, CLIENT_LOST };
     X(CLIENT_SHARE_FETCH, SHARE_FETCH, 1)                                                          \
     X(CLIENT_SHARE_ACKNOWLEDGE, SHARE_ACKNOWLEDGE, 1)                                              \
     X(CLIENT_SHARE_HEARTBEAT, SHARE_GROUP_HEARTBEAT, 1)                                            \
+    X(CLIENT_ALTER_SHARE_OFFSETS, ALTER_SHARE_GROUP_OFFSETS, 0)                                    \
     X(CLIENT_CREATE_PARTITIONS, CREATE_PARTITIONS, 0)                                              \
     X(CLIENT_MIRROR_APPEND, MIRROR_APPEND, 0)                                                      \
     X(CLIENT_CLAIM_ARCHIVE, CLAIM_ARCHIVE, 0)                                                      \

@@ -3,13 +3,14 @@
  * job_book.c -- keeps what the clients of a queue know about each job, and judges it.
  *
  * - lost-job: every written job ends accepted or as a dead letter.  A group that begins at the
- * latest offset owes the jobs from its first delivery on.
+ * latest offset owes the jobs from its first delivery on.  No leader ever counts a dropped job.
  * - held-twice: no job goes to a second worker while the first holds its lock.
  * - out-of-order: no job is held or delivered once a later job of its key has been delivered.
  * - unaccounted: the leaders count each job once, and as what it has become.
  * - comes-again: no fetch gets a job whose acceptance was answered before the fetch was sent.
  * - attempts-fall: a delivery count never falls, rises after a release, and keeps its limit.
  * - too-early: a released job waits out its back-off.
+ *   A redrive gives jobs new attempts, so it ends these two checks and held-twice.
  * - wrong-job: a delivery and a dead letter have the value that was written at their offset.
  * - needless-letter: only a rejected job, or one without further attempts, becomes a dead letter.
  * - aborted-job, job-twice: a value of a transaction becomes a job only after its commit, and once.
@@ -151,6 +152,10 @@ void job_delivered(struct queue *queue, struct queue_worker *worker,
         broken(queue, delivery, "comes-again", "was accepted at %lu ms",
                (unsigned long)job->finished_ms);
     }
+    queue->delivery_count++;
+    if (queue->has_redriven) {
+        return;
+    }
     if ((delivery->count < job->count_min && job->count_ms < delivery->asked_ms) ||
         delivery->count < 1 || delivery->count > (int32_t)queue->clerk.plan->queue.attempts) {
         broken(queue, delivery, "attempts-fall", "has attempt %d where %d is due", delivery->count,
@@ -163,7 +168,6 @@ void job_delivered(struct queue *queue, struct queue_worker *worker,
     check_holder(queue, job, delivery);
     check_inheritance(queue, job, worker, delivery);
     check_order(queue, worker, delivery);
-    queue->delivery_count++;
     if (delivery->count > job->count_min) {
         job->count_min = delivery->count;
         job->count_ms = now_ms;
@@ -195,8 +199,7 @@ void job_acknowledged(struct queue *queue, const struct delivery *delivery, uint
     } else if (delivery->verdict == SHARE_RELEASE && delivery->count >= job->count_min) {
         job->count_min = delivery->count + 1;
         job->count_ms = now_ms;
-        job->due_ms = sent_ms + at_least((uint64_t)queue->clerk.plan->queue.backoff_ms
-                                         << (delivery->count - 1));
+        job->due_ms = sent_ms + at_least((uint64_t)queue->backoff_ms << (delivery->count - 1));
     }
 }
 
@@ -238,8 +241,8 @@ int64_t job_counts_of(struct actor *actor, const char *group, uint64_t raft_grou
     if (progress->lag < 0) {
         return -1;
     }
-    int64_t rest =
-        (int64_t)replica_high_watermark(rest_find_group(broker, raft_group_id)) - progress->lag;
+    int64_t rest = (int64_t)replica_high_watermark(rest_find_group(broker, raft_group_id)) -
+                   progress->lag - progress->parked;
     for (int i = 0; i < SHARE_OUTCOMES; i++) {
         rest -= progress->outcomes.of[i];
     }
@@ -253,10 +256,19 @@ int64_t job_counts_of(struct actor *actor, const char *group, uint64_t raft_grou
 static bool leaders_are_done(struct queue *queue)
 {
     struct share_progress progress = {0};
-    for (uint32_t i = 0; i < queue->clerk.plan->partitions && progress.lag == 0; i++) {
+    bool are_done = true;
+    for (uint32_t i = 0; i < queue->clerk.plan->partitions; i++) {
         (void)job_counts_of(&queue->clerk, QUEUE_GROUP, queue->group_ids[i], &progress);
+        const int64_t *counts = progress.outcomes.of;
+        int64_t dropped = counts[SHARE_DROPPED_ATTEMPTS] + counts[SHARE_DROPPED_RETENTION] +
+                          counts[SHARE_DROPPED_COMPACTION];
+        if (dropped > 0) {
+            sim_world_fail(client_world(queue->clerk.client),
+                           "lost-job: partition %u has dropped %ld jobs", i, (long)dropped);
+        }
+        are_done = are_done && progress.lag == 0 && progress.parked == 0;
     }
-    return progress.lag == 0;
+    return are_done;
 }
 
 static bool are_counted(struct queue *queue, uint32_t partition)
@@ -271,8 +283,7 @@ static bool are_counted(struct queue *queue, uint32_t partition)
                  : job->was_accepted ? SHARE_ACCEPTED
                                      : SHARE_SKIPPED]++;
     }
-    return first <=
-               (queue->clerk.plan->queue.begins_late ? queue->first_delivered[partition] : 0) &&
+    return first <= (queue->begins_late ? queue->first_delivered[partition] : 0) &&
            memcmp(&known, &progress.outcomes, sizeof known) == 0;
 }
 
@@ -290,8 +301,7 @@ const char *job_book_finish(struct queue *queue)
         }
     }
     for (uint32_t partition = 0; partition < queue->clerk.plan->partitions; partition++) {
-        int64_t offset =
-            queue->clerk.plan->queue.begins_late ? queue->first_delivered[partition] : 0;
+        int64_t offset = queue->begins_late ? queue->first_delivered[partition] : 0;
         for (; offset < QUEUE_JOBS_MAX; offset++) {
             const struct job *job = job_at(queue, partition, offset);
             if (job->value != 0 && !job->was_accepted && !job->has_letter) {

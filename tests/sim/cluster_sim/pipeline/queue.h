@@ -6,6 +6,10 @@
  * In worlds with `cross` the jobs may come from transactions instead (enum queue_source).
  * Workers acquire jobs, and accept, release, reject, renew, overrun or abandon them.  Some jobs are
  * poison, which every worker releases.  job_book.c has the rules.
+ *
+ * Some worlds have a queue without any config, whose topic keeps records for only a second.  Its
+ * workers also suffer outages, in which they release every job, and the clerk redrives the parked
+ * ones.  When the faults end, the workers are mended, and must get every job.
  */
 #ifndef TESTS_SIM_CLUSTER_SIM_PIPELINE_QUEUE_H
 #define TESTS_SIM_CLUSTER_SIM_PIPELINE_QUEUE_H
@@ -67,12 +71,19 @@ struct queue {
     struct actor clerk;
     uint32_t topics[QUEUE_TOPICS]; /* in the pipeline's history */
     bool is_configured;
+    bool has_defaults;      /* and so no dead-letter topic */
+    bool has_redriven;      /* from now on a delivery count may begin anew at any time */
+    uint64_t redrive_ms;    /* the first redrive comes no earlier, unless the faults end */
+    uint64_t outage_end_ms; /* the workers release all jobs until then */
+    uint32_t backoff_ms;
+    bool begins_late;          /* it owes the jobs from its first delivery on */
     uint64_t letters_topic_ms; /* the dead-letter topic is missing until then */
     uint32_t partition;        /* of the clerk's request */
     uint32_t value_count;
     uint32_t batch_count;
     int64_t letters_read;
     uint64_t delivery_count;
+    bool is_held[PIPELINE_PARTITIONS_MAX]; /* against retention */
     uint64_t group_ids[PIPELINE_PARTITIONS_MAX];
     int64_t first_delivered[PIPELINE_PARTITIONS_MAX]; /* INT64_MAX: none */
     struct job jobs[PIPELINE_PARTITIONS_MAX][QUEUE_JOBS_MAX];
@@ -87,6 +98,13 @@ void queue_free(struct queue *queue);
 /* Sets configs of a group; pairs has names and values. */
 void queue_configure(struct actor *actor, const char *group, const char *const pairs[][2],
                      int32_t count, actor_answer answer);
+
+/* Sends a heartbeat with the epoch 0 or -1, as the member that has the name of the actor. */
+void queue_beat(struct actor *actor, const char *group, const char *topic, int32_t epoch,
+                actor_answer answer);
+/* Releases up to count parked jobs of a partition. */
+void queue_redrive(struct actor *actor, const char *group, const char *topic, int32_t partition,
+                   int32_t count, actor_answer answer);
 
 /* ---- queue_churn.c ---- */
 

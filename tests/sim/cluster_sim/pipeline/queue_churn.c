@@ -4,8 +4,9 @@
  * configs change and its one member comes and goes.  It begins at the latest offset of an empty
  * topic, and so owes every job.
  *
- * - unaccounted: at every moment the jobs of a partition are waiting, held, accepted or dropped.
- * No more are accepted or dropped by retention than the client has caused.
+ * - unaccounted: at every moment the jobs of a partition are waiting, held, parked, accepted or
+ * dropped.  No more are accepted or dropped by retention than the client has caused, and none is
+ * dropped for its attempts before a config has asked for that.
  */
 #include "base/memory.h"
 #include "cluster_sim/pipeline/pipeline_internal.h"
@@ -18,7 +19,7 @@
 #include "wire/share_fetch.h"
 #include "wire/share_group_heartbeat.h"
 
-#define NAME "churn" /* of the topic, the group and the member */
+#define NAME "churn" /* of the topic and the group */
 #define PARTITIONS_MAX 3
 #define HELD_MAX 30
 #define PAUSE_MS_MAX 200
@@ -26,6 +27,7 @@
 struct queue_churn {
     struct actor actor;
     bool has_begun; /* the member has had an assignment */
+    bool may_drop;  /* share.give.up.action has been drop */
     struct churn_topic {
         struct uuid id;
         int64_t accepted[PARTITIONS_MAX]; /* in all lives of the topic, as the next */
@@ -111,7 +113,10 @@ static void delete_records(struct actor *actor)
 /* The dead-letter topic never exists, so its jobs wait until the config is removed. */
 static void configure(struct actor *actor)
 {
+    bool drops = actor_whim(actor, 10);
+    churn_of(actor)->may_drop |= drops;
     const char *const pairs[][2] = {
+        {"share.give.up.action", drops ? "drop" : "park"},
         {"errors.deadletterqueue.topic.name", actor_whim(actor, 50) ? "dlq.missing" : ""},
         {"share.retry.backoff.ms", actor_whim(actor, 60) ? "2000" : "0"},
         {"share.retry.backoff.max.ms", "2000"},
@@ -155,17 +160,14 @@ static bool assigned(struct actor *actor, int16_t version, struct wire_cursor *b
 
 static void beat(struct actor *actor)
 {
-    struct wire_string name = wire_string_from(NAME);
-    uint32_t coordinator = actor_coordinator(actor, ACTOR_GROUP, NAME);
-    if (coordinator != 0) {
-        const struct share_group_heartbeat_request body = {
-            name,       name,  churn_of(actor)->has_begun && actor_whim(actor, 30) ? -1 : 0,
-            {NULL, -1}, &name, 1};
-        struct wire_writer writer;
-        share_group_heartbeat_request_encode(
-            &body, actor_begin(actor, CLIENT_SHARE_HEARTBEAT, &writer), &writer);
-        actor_send(actor, coordinator, &writer, assigned);
-    }
+    queue_beat(actor, NAME, NAME, churn_of(actor)->has_begun && actor_whim(actor, 30) ? -1 : 0,
+               assigned);
+}
+
+static bool redriven(struct actor *actor, int16_t version, struct wire_cursor *body)
+{
+    actor->coordinators[ACTOR_GROUP] = 0; /* it may have moved */
+    return go_on(actor, version, body);
 }
 
 /* Opens a share session, or closes it with the acknowledgements. */
@@ -176,7 +178,7 @@ static void fetch(struct actor *actor, bool closes, actor_answer answer)
                                                             closes ? churn->held_count : 0};
     struct share_fetch_request_fetch_topic topic = {churn->topic.id, &partition, 1};
     const struct share_fetch_request body = {.group_id = wire_string_from(NAME),
-                                             .member_id = wire_string_from(NAME),
+                                             .member_id = wire_string_from(actor->name),
                                              .share_session_epoch = closes ? -1 : 0,
                                              .max_wait_ms = PAUSE_MS_MAX / 4,
                                              .max_bytes = INT32_MAX,
@@ -243,13 +245,14 @@ static bool check(struct queue_churn *churn, const struct cluster_topic *topic)
             job_counts_of(&churn->actor, NAME, topic->partitions[i].raft_group_id, &progress);
         if (missing > 0 || counts[SHARE_ACCEPTED] > churn->topic.accepted[i] ||
             counts[SHARE_DROPPED_RETENTION] > churn->topic.deleted[i] ||
+            (counts[SHARE_DROPPED_ATTEMPTS] > 0 && !churn->may_drop) ||
             counts[SHARE_DEAD_LETTER] + counts[SHARE_DROPPED_COMPACTION] + counts[SHARE_SKIPPED] >
                 0) {
             sim_world_fail(client_world(churn->actor.client),
                            "unaccounted: " NAME "-%u lacks %ld jobs, or counts some wrongly", i,
                            (long)missing);
         }
-        have_ended = have_ended && progress.lag == 0;
+        have_ended = have_ended && progress.lag == 0 && progress.parked == 0;
     }
     return have_ended;
 }
@@ -263,6 +266,9 @@ static void act(struct actor *actor, const struct cluster_topic *topic)
         grow(actor, topic->partition_count + 1);
     } else if (actor_draw(actor, 12) == 0) {
         configure(actor);
+    } else if (actor_draw(actor, actor->pipeline->is_quiet ? 6 : 20) == 0) {
+        queue_redrive(actor, NAME, NAME, churn->partition,
+                      actor_whim(actor, 50) ? HELD_MAX : INT32_MAX, redriven);
     } else if (actor_whim(actor, 4)) {
         delete_records(actor);
     } else if (actor_whim(actor, 35)) {

@@ -1,14 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * queue_clerk.c -- sets up a queue, writes its jobs, and reads its dead letters.
+ * queue_clerk.c -- sets up a queue, writes its jobs, reads its dead letters, and redrives its
+ * parked jobs.
  */
 #include "base/memory.h"
+#include "broker/broker.h"
+#include "broker/partition/partition.h"
+#include "broker/partition/partition_hold.h"
 #include "cluster/cluster.h"
 #include "cluster_sim/cluster_sim.h"
 #include "cluster_sim/crossing.h"
 #include "cluster_sim/pipeline/pipeline_internal.h"
 #include "cluster_sim/pipeline/topic_calls.h"
+#include "cluster_sim/rest.h"
+#include "wire/alter_share_group_offsets.h"
 #include "wire/incremental_alter_configs.h"
+#include "wire/share_group_heartbeat.h"
 
 #include <stdlib.h>
 
@@ -16,6 +23,9 @@
 #define BATCH_RECORDS_MAX 5
 #define PAUSE_MS_MAX 400
 #define CONFIGS_MAX 6
+#define DEFAULTS_PERCENT 40 /* of the worlds that allow them */
+#define DEFAULT_BACKOFF_MS 1000
+#define OUTAGE_MS_MAX 20000
 
 static struct queue *queue_of(struct actor *actor)
 {
@@ -37,10 +47,12 @@ static bool look_for(struct queue *queue, enum queue_topic number)
 static void create(struct queue *queue, enum queue_topic number)
 {
     struct actor *actor = &queue->clerk;
+    /* Tiering sets local limits, which must not exceed the total ones. */
+    bool expires = queue->has_defaults && actor->plan->tier.memory_bytes == 0;
     struct create_topics_request_creatable_topic_config configs[3 + CROSSING_CONFIGS_MAX] = {
         {wire_string_from("errors.deadletterqueue.group.enable"), wire_string_from("true")},
-        {wire_string_from("segment.bytes"), wire_string_from("4096")},
-        {wire_string_from("retention.ms"), wire_string_from("-1")}};
+        {wire_string_from("segment.bytes"), wire_string_from(expires ? "1024" : "4096")},
+        {wire_string_from("retention.ms"), wire_string_from(expires ? "1000" : "-1")}};
     topic_create(actor, queue->topics[number], configs,
                  3 + crossing_topic_configs(&actor->pipeline->sim->swarm, true, configs + 3));
 }
@@ -78,16 +90,95 @@ void queue_configure(struct actor *actor, const char *group, const char *const p
 static void configure(struct actor *actor)
 {
     char backoff[16];
-    (void)snprintf(backoff, sizeof backoff, "%u", actor->plan->queue.backoff_ms);
+    (void)snprintf(backoff, sizeof backoff, "%u", queue_of(actor)->backoff_ms);
     const char *const pairs[][2] = {
         {"errors.deadletterqueue.topic.name", QUEUE_LETTERS_TOPIC},
-        {"errors.deadletterqueue.copy.record.enable", "true"},
-        {"share.auto.offset.reset", actor->plan->queue.begins_late ? "latest" : "earliest"},
+        {"share.auto.offset.reset", queue_of(actor)->begins_late ? "latest" : "earliest"},
         {"share.retry.backoff.ms", backoff},
-        {"share.ordering", actor->plan->queue.key_count > 0 ? "key" : "none"},
-        {"share.isolation.level", "read_committed"}};
-    int32_t count = actor->plan->queue.source == QUEUE_FROM_INPUT ? CONFIGS_MAX : CONFIGS_MAX - 1;
-    queue_configure(actor, QUEUE_GROUP, pairs, count, configured);
+        {"share.ordering", actor->plan->queue.key_count > 0 ? "key" : "none"}};
+    queue_configure(actor, QUEUE_GROUP, pairs, sizeof pairs / sizeof pairs[0], configured);
+}
+
+/* ---- A queue with default settings ---- */
+
+void queue_beat(struct actor *actor, const char *group, const char *topic, int32_t epoch,
+                actor_answer answer)
+{
+    struct wire_string name = wire_string_from(topic);
+    uint32_t coordinator = actor_coordinator(actor, ACTOR_GROUP, group);
+    if (coordinator != 0) {
+        const struct share_group_heartbeat_request body = {
+            wire_string_from(group), wire_string_from(actor->name), epoch, {NULL, -1}, &name, 1};
+        struct wire_writer writer;
+        share_group_heartbeat_request_encode(
+            &body, actor_begin(actor, CLIENT_SHARE_HEARTBEAT, &writer), &writer);
+        actor_send(actor, coordinator, &writer, answer);
+    }
+}
+
+/* The queue has begun in all partitions once its first member has them. */
+static bool joined(struct actor *actor, int16_t version, struct wire_cursor *body)
+{
+    struct share_group_heartbeat_response response;
+    if (!share_group_heartbeat_response_decode(&response, version, body)) {
+        return false;
+    }
+    queue_of(actor)->is_configured =
+        response.assignment.topic_partitions_count == 1 &&
+        response.assignment.topic_partitions->partitions_count == (int32_t)actor->plan->partitions;
+    actor_retry(actor);
+    return true;
+}
+
+void queue_redrive(struct actor *actor, const char *group, const char *topic, int32_t partition,
+                   int32_t count, actor_answer answer)
+{
+    uint32_t coordinator = actor_coordinator(actor, ACTOR_GROUP, group);
+    if (coordinator != 0) {
+        struct alter_share_group_offsets_request_partition row = {
+            .partition_index = partition, .start_offset = -2, .unpark_count = count};
+        struct alter_share_group_offsets_request_topic rows = {wire_string_from(topic), &row, 1};
+        const struct alter_share_group_offsets_request body = {wire_string_from(group), &rows, 1,
+                                                               .unparks_records = true};
+        struct wire_writer writer;
+        alter_share_group_offsets_request_encode(
+            &body, actor_begin(actor, CLIENT_ALTER_SHARE_OFFSETS, &writer), &writer);
+        actor_send(actor, coordinator, &writer, answer);
+    }
+}
+
+static bool redriven(struct actor *actor, int16_t version, struct wire_cursor *body)
+{
+    struct alter_share_group_offsets_response response;
+    actor_retry(actor);
+    return alter_share_group_offsets_response_decode(&response, version, body);
+}
+
+static void redrive(struct queue *queue)
+{
+    struct actor *actor = &queue->clerk;
+    queue->has_redriven = true;
+    queue_redrive(actor, QUEUE_GROUP, QUEUE_JOBS_TOPIC,
+                  (int32_t)actor_draw(actor, actor->plan->partitions),
+                  actor_whim(actor, 50) ? BATCH_RECORDS_MAX : INT32_MAX, redriven);
+}
+
+/* A hold begins some milliseconds after its queue, or seconds after a fault.  With a retention of
+ * one second, the first jobs must wait for the hold. */
+static bool is_held(const struct queue *queue, uint32_t number)
+{
+    struct cluster_sim *sim = queue->clerk.pipeline->sim;
+    struct replica_group_view view;
+    uint32_t host = rest_find_leader(sim, queue->group_ids[number], &view);
+    struct broker *broker = host != 0 ? sim_host_broker(sim->hosts[host]) : NULL;
+    for (uint32_t i = 0; broker != NULL && i < broker_shard_count(broker); i++) {
+        const struct partition *partition =
+            partition_find(broker_shard_at(broker, i), queue->group_ids[number]);
+        if (partition != NULL) {
+            return partition_lowest_hold(partition, PARTITION_RETENTION).holder != NULL;
+        }
+    }
+    return false;
 }
 
 /* ---- Jobs ---- */
@@ -123,6 +214,14 @@ static void produce(struct queue *queue)
     uint32_t leader = actor_leader(actor, queue->topics[QUEUE_JOBS], queue->partition);
     if (leader == 0) {
         return;
+    }
+    if (queue->has_defaults && !queue->is_held[queue->partition]) {
+        queue->is_held[queue->partition] = is_held(queue, queue->partition);
+        actor_retry(actor);
+        return;
+    }
+    if (queue->has_defaults && actor_whim(actor, 2)) {
+        queue->outage_end_ms = actor_now_ms(actor) + actor_draw(actor, OUTAGE_MS_MAX);
     }
     struct wire_batch_writer records;
     wire_batch_writer_begin(&records, io_wall_ms(client_loop(actor->client)));
@@ -209,9 +308,14 @@ static void step(struct actor *actor)
     }
     if (!look_for(queue, QUEUE_JOBS)) {
         create(queue, QUEUE_JOBS);
+    } else if (!queue->is_configured && queue->has_defaults) {
+        queue_beat(actor, QUEUE_GROUP, QUEUE_JOBS_TOPIC, 0, joined);
     } else if (!queue->is_configured) {
         configure(actor);
-    } else if (!look_for(queue, QUEUE_LETTERS) &&
+    } else if (queue->has_defaults &&
+               (is_quiet || (actor_now_ms(actor) >= queue->redrive_ms && actor_whim(actor, 10)))) {
+        redrive(queue);
+    } else if (!queue->has_defaults && !look_for(queue, QUEUE_LETTERS) &&
                (is_quiet || actor_now_ms(actor) >= queue->letters_topic_ms)) {
         create(queue, QUEUE_LETTERS);
     } else if (is_quiet) {
@@ -222,6 +326,18 @@ static void step(struct actor *actor)
     } else {
         actor_retry(actor);
     }
+}
+
+static void choose_settings(struct queue *queue)
+{
+    const struct queue_plan *plan = &queue->clerk.plan->queue;
+    struct prng prng;
+    prng_init(&prng, queue->clerk.pipeline->sim->swarm.seed ^ 0x64656661756c7473ull);
+    queue->has_defaults = prng_below(&prng, 100) < DEFAULTS_PERCENT &&
+                          plan->source == QUEUE_FROM_CLERK && plan->key_count == 0;
+    queue->redrive_ms = prng_below(&prng, 60000);
+    queue->backoff_ms = queue->has_defaults ? DEFAULT_BACKOFF_MS : plan->backoff_ms;
+    queue->begins_late = plan->begins_late && !queue->has_defaults;
 }
 
 struct queue *queue_new(struct pipeline *pipeline)
@@ -239,6 +355,7 @@ struct queue *queue_new(struct pipeline *pipeline)
     queue->topics[QUEUE_STATE] =
         history_topic_add(&pipeline->history, "__share_group_state", 1, TOPIC_REPLICAS);
     queue->letters_topic_ms = actor_whim(actor, 50) ? actor_draw(actor, 20000) : 0;
+    choose_settings(queue);
     for (uint32_t i = 0; i < PIPELINE_PARTITIONS_MAX; i++) {
         queue->first_delivered[i] = INT64_MAX;
     }

@@ -293,7 +293,12 @@ static void send_acknowledge(struct queue_worker *worker, bool renews)
 
 static int8_t judge(struct actor *actor, const struct delivery *delivery)
 {
-    if (delivery->value % POISON_ONE_IN == 0 || actor_whim(actor, 15)) {
+    const struct queue *queue = actor->pipeline->queue;
+    if (queue->has_defaults && actor->pipeline->is_quiet) {
+        return SHARE_ACCEPT;
+    }
+    if (delivery->value % POISON_ONE_IN == 0 || actor_now_ms(actor) < queue->outage_end_ms ||
+        actor_whim(actor, 15)) {
         return SHARE_RELEASE;
     }
     return actor_whim(actor, 5) ? SHARE_REJECT : SHARE_ACCEPT;
