@@ -7,14 +7,30 @@
  * all after it are removed.  An acknowledgement names the last index that is durable here and
  * equals the leader's log, so it waits for the disk (effects.c).
  *
- * Invariants: no entry at or below the commit index is removed; the commit index follows only
- * entries that the current leader has verified.
+ * A leader lacks a committed entry only if a voter has lost data without noticing.  This replica
+ * may then have the last copy, so it tells its host instead of truncating.
+ *
+ * Invariants: no entry that this replica has ever known as committed is removed; the commit index
+ * follows only entries that the current leader has verified.
  *
  * Locality: the shard of the group.
  */
 #include "base/assert.h"
-#include "base/trace.h"
 #include "raft/raft_private.h"
+
+static uint64_t known_commit(const struct raft *raft)
+{
+    return raft_max(raft->commit_index, raft->earlier_commit);
+}
+
+bool raft_contradicts_commit(const struct raft *raft, uint64_t index, uint64_t term)
+{
+    uint64_t our_term = 0;
+    if (index > known_commit(raft)) {
+        return raft_term_at(raft, known_commit(raft), &our_term) && our_term > term;
+    }
+    return raft_term_at(raft, index, &our_term) && our_term != term;
+}
 
 void raft_truncate(struct raft *raft, uint64_t from_index)
 {
@@ -89,14 +105,17 @@ static bool has_entry(const struct raft *raft, uint64_t index, uint64_t term)
 
 /* Refuses an append and names the last index that may match the leader's log.  Three bounds hold
  * for it: not after the refused index, no later term than the leader has there, not before the
- * commit index. */
+ * commit index.  The last bound falls if the refused entry is committed here: the leader must then
+ * go back to the first entry that differs. */
 static void refuse(struct raft *raft, const struct raft_message *message)
 {
     require(message->index >= raft->first_index); /* every leader has the entries before */
     uint64_t hint = raft->first_index - 1;
     raft_terms_find_last(raft, raft_min(message->index, raft->last_index), message->index_term,
                          &hint);
-    hint = raft_max(hint, raft->commit_index);
+    if (message->index > raft->commit_index) {
+        hint = raft_max(hint, raft->commit_index);
+    }
     ensure(hint <= raft->last_index);
     struct raft_message *reply = raft_push(raft, RAFT_MESSAGE_APPEND_REPLY, message->from);
     reply->index = message->index;
@@ -180,12 +199,8 @@ void raft_receive_append(struct raft *raft, const struct raft_message *message,
     }
     bool is_conflict =
         known < message->entry_count && message->entries[known].first_index <= raft->last_index;
-    if (is_conflict && message->entries[known].first_index <= raft->commit_index) {
-        trace_error(
-            "Raft group %llu: ignored an append from node %u that contradicts the committed "
-            "entry %llu",
-            (unsigned long long)message->raft_group_id, (unsigned)message->from,
-            (unsigned long long)message->entries[known].first_index);
+    if (is_conflict && message->entries[known].first_index <= known_commit(raft)) {
+        accepted->contradicted_index = message->entries[known].first_index;
         return;
     }
     accepted->first_entry = known;

@@ -94,6 +94,7 @@ static void load_state(struct raft *raft, const struct raft_state *state)
     raft->last_index = state->last_index;
     raft->saved_index = state->last_index;
     raft->commit_index = state->commit;
+    raft->earlier_commit = raft_min(state->earlier_commit, state->last_index);
     raft->prefix_term = state->prefix_term;
     raft->verified_index = state->commit;
     raft->membership = state->membership;

@@ -112,6 +112,9 @@ struct raft_state {
     uint64_t last_index;  /* Invariant: >= first_index - 1 */
     uint64_t prefix_term; /* term of the entry at first_index - 1; 0 if first_index is 1 */
     uint64_t commit;      /* highest index known as committed; at least first_index - 1 */
+    /* An earlier process knew these entries as committed.  They are never truncated, but are
+     * applied only when a leader commits them again. */
+    uint64_t earlier_commit;
     const struct raft_term_span *spans; /* ascending, covering the log; borrowed for the call */
     size_t span_count;
     struct raft_membership membership; /* the latest one in the log or snapshot */
@@ -224,6 +227,8 @@ struct raft_accepted {
     /* First remove every entry with last_index >= truncate_from from the log; 0: none. */
     uint64_t truncate_from;
     uint32_t first_entry; /* then append the message's entries [first_entry, entry_count) */
+    /* The leader's log differs from this committed entry on, and nothing was accepted; 0: none. */
+    uint64_t contradicted_index;
 };
 
 /* Returns NULL when options or state are invalid, and logs the reason.  The caller frees the result
@@ -241,6 +246,10 @@ void raft_tick(struct raft *raft, uint64_t now_ticks);
  * zeros and first_entry = entry_count when there is nothing to append. */
 void raft_receive(struct raft *raft, const struct raft_message *message, uint64_t now_ticks,
                   struct raft_accepted *accepted);
+
+/* Returns true when no log with an entry of this index and term can hold the entries that this
+ * replica knows as committed. */
+bool raft_contradicts_commit(const struct raft *raft, uint64_t index, uint64_t term);
 
 /* Appends one DATA entry that covers span_indexes indexes.  On RAFT_OK the host appends the payload
  * of *entry to its log in the same turn, in the order of the proposals. */

@@ -179,7 +179,8 @@ struct raft {
     uint64_t last_index;
     uint64_t saved_index;
     uint64_t commit_index;
-    uint64_t prefix_term; /* term of the entry at first_index - 1 */
+    uint64_t earlier_commit; /* see struct raft_state */
+    uint64_t prefix_term;    /* term of the entry at first_index - 1 */
     struct raft_term_span *spans;
     uint32_t span_count;
     uint32_t span_capacity;

@@ -19,6 +19,7 @@
 
 #include "base/list.h"
 #include "raft/raft.h"
+#include "replica/diverged.h"
 #include "replica/frame.h"
 #include "replica/group_directory.h"
 #include "replica/replica.h"
@@ -114,6 +115,7 @@ struct replica_group {
 
     /* Record of the empty replica that takes this one's place after the stop; NULL: none. */
     struct replica_group_record *successor;
+    struct replica_divergence divergence;
 
     struct replica_open *open; /* STARTING */
     struct list stop_waiters;

@@ -167,8 +167,3 @@ void replica_group_fail(struct replica_group *group, enum replica_result failure
         replica_group_begin_retire(group);
     }
 }
-
-void replica_group_report_foreign(struct replica_group *group, const char *reason)
-{
-    replica_group_fail(group, REPLICA_FOREIGN, reason);
-}

@@ -323,8 +323,9 @@ static void run(void *item)
     if (close->is_delete && !is_hurried(close)) {
         set_aside(close);
     } else if (close->successor != NULL) {
-        close->result = replica_directory_quarantine(close->manager->options.data_directory,
-                                                     close->successor, &close->quarantine_error);
+        close->result =
+            replica_directory_quarantine(close->manager->options.data_directory, close->successor,
+                                         &close->group->divergence, &close->quarantine_error);
     }
 }
 

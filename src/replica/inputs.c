@@ -200,6 +200,12 @@ void replica_group_receive(struct replica_group *group, const struct raft_messag
     struct raft_accepted accepted = {0};
     raft_receive(group->raft, message, replica_now_ticks(group->manager), &accepted);
     ensure(accepted.first_entry <= message->entry_count);
+    if (accepted.contradicted_index != 0) {
+        replica_group_report_divergence(
+            group, log_offset_after(group->log, accepted.contradicted_index - 1),
+            "the leader's log lacks entries that were committed");
+        return;
+    }
     if (message->kind == RAFT_MESSAGE_APPEND && accepted.truncate_from != 0 &&
         replica_read_met_damage(log_check_truncation(group->log, accepted.truncate_from))) {
         replica_group_fail(group, REPLICA_DAMAGED, "a batch before a truncation cannot be read");

@@ -115,6 +115,7 @@ struct replica_manager *replica_manager_new(const struct replica_manager_options
     replica_open_files_begin(manager);
     replica_turn_begin(manager);
     replica_snapshot_budget_begin(manager);
+    replica_diverged_watch_init(&manager->diverged_watch, manager);
     replica_scrubber_start(&manager->scrubber, manager);
     return manager;
 }
@@ -123,6 +124,7 @@ void replica_manager_free(struct replica_manager *manager)
 {
     require(manager->groups.count == 0 && manager->works == 0);
     require(list_is_empty(&manager->responses) && list_is_empty(&manager->decided_barriers));
+    replica_diverged_watch_stop(&manager->diverged_watch);
     replica_scrubber_free(&manager->scrubber);
     replica_snapshot_budget_end(manager);
     replica_turn_end(manager);
@@ -295,6 +297,11 @@ static bool note_directory(const char *name, void *context)
     bool is_aside =
         end != name && strncmp(end, REPLICA_DAMAGED_SUFFIX, strlen(REPLICA_DAMAGED_SUFFIX)) == 0;
     if (is_aside) {
+        return true;
+    }
+    if (end != name &&
+        strncmp(end, REPLICA_DIVERGED_SUFFIX, strlen(REPLICA_DIVERGED_SUFFIX)) == 0) {
+        replica_diverged_watch_start(&scan->manager->diverged_watch);
         return true;
     }
     if (!is_ours) {
@@ -537,6 +544,7 @@ void replica_manager_stop(struct replica_manager *manager, void (*done)(void *co
 {
     require(!manager->is_stopping && done != NULL);
     manager->is_stopping = true;
+    replica_diverged_watch_stop(&manager->diverged_watch);
     replica_scrubber_stop(&manager->scrubber);
     manager->is_transferring = true;
     manager->stop_done = done;

@@ -128,6 +128,7 @@ struct replica_manager {
 
     struct replica_snapshot_budget snapshot_budget;
     struct replica_scrubber scrubber;
+    struct replica_diverged_watch diverged_watch;
     struct map quarantine_failed; /* ids of groups whose quarantine failed */
     bool refuses_data;            /* see replica_manager_refuse_data() */
     uint64_t reserve_bytes;       /* see replica_manager_allow_reserve() */

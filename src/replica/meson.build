@@ -6,6 +6,7 @@ replica_sources = files(
   'barriers.c',
   'commit_checkpoint.c',
   'commit_checkpoint_file.c',
+  'diverged.c',
   'due.c',
   'expectations.c',
   'frame_read.c',

@@ -112,6 +112,9 @@ void replica_quarantine_ended(struct replica_group *group, enum replica_result r
     require((result == REPLICA_DISK_FAILED) == (disk_error < 0));
     if (result == REPLICA_OK) {
         counter_add(&manager->stats.replicas_quarantined, 1);
+        if (group->divergence.is_found) {
+            replica_diverged_watch_start(&manager->diverged_watch);
+        }
         return;
     }
     /* Further attempts would fail as well. */
@@ -176,6 +179,7 @@ static bool is_foreign(const char *data_directory, const struct replica_group_re
 
 enum replica_result replica_directory_quarantine(const char *data_directory,
                                                  const struct replica_group_record *record,
+                                                 const struct replica_divergence *divergence,
                                                  int *disk_error)
 {
     require(record->join && record->raft_group_id != 0);
@@ -187,7 +191,10 @@ enum replica_result replica_directory_quarantine(const char *data_directory,
     if (is_foreign(data_directory, record)) {
         return REPLICA_FOREIGN;
     }
-    if (!find_free_place(data_directory, record->raft_group_id, aside)) {
+    if (divergence->is_found) {
+        replica_diverged_free_path(data_directory, record->raft_group_id, divergence->offset,
+                                   aside);
+    } else if (!find_free_place(data_directory, record->raft_group_id, aside)) {
         trace_error("group %llu: not repaired, because %d damaged directories of it exist already: "
                     "remove one of groups/%llu" REPLICA_DAMAGED_SUFFIX "* and restart the broker",
                     raft_group_id, REPLICA_DAMAGED_KEPT_MAX, raft_group_id);
@@ -207,9 +214,8 @@ enum replica_result replica_directory_quarantine(const char *data_directory,
         return REPLICA_DISK_FAILED;
     }
     if (is_there) {
-        trace_warn(
-            "group %llu: its damaged directory is now %s; an empty replica joins in its place",
-            raft_group_id, aside);
+        trace_warn("group %llu: its directory is now %s; an empty replica joins in its place",
+                   raft_group_id, aside);
     }
     return REPLICA_OK;
 }

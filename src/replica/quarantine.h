@@ -6,6 +6,7 @@
 #ifndef REPLICA_QUARANTINE_H
 #define REPLICA_QUARANTINE_H
 
+#include "replica/diverged.h"
 #include "replica/group_directory.h"
 #include "replica/replica.h"
 
@@ -31,6 +32,7 @@ void replica_quarantine_ended(struct replica_group *group, enum replica_result r
  * place.  disk_error is the errno when the disk failed, else 0. */
 enum replica_result replica_directory_quarantine(const char *data_directory,
                                                  const struct replica_group_record *record,
+                                                 const struct replica_divergence *divergence,
                                                  int *disk_error);
 /* Finishes the renames that a crash interrupted.  Must run before any other look at the group's
  * directory. */

@@ -193,9 +193,11 @@ bool replica_read_met_damage(int result);
 /* Reports damage in the group's log that the owner met, in a fetch or a scrub.  A leader transfers
  * its leadership. */
 void replica_group_report_damage(struct replica_group *group, const char *reason);
-/* Stops serving a running replica whose data belongs to another group of the same id.  Its files
- * stay. */
-void replica_group_report_foreign(struct replica_group *group, const char *reason);
+/* Stops serving a running replica whose log is not that of its group from this offset on.  The
+ * replica counts as damaged, and its quarantine raises a lasting alarm (diverged.h). */
+void replica_group_report_divergence(struct replica_group *group, uint64_t offset,
+                                     const char *reason);
+bool replica_group_has_diverged(const struct replica_group *group);
 /* Stops a damaged replica, moves its directory to groups/<id>.damaged-<n>, and puts an empty
  * replica that must join in its place.  The owner then starts that one.  Call this only when the
  * group's committed membership no longer has this replica: until then its copy may be the one that
@@ -373,7 +375,8 @@ struct replica_stats {
     struct counter groups_failed;
     struct counter corrupt_reads; /* reads that met damage in a group's log */
     struct counter replicas_quarantined;
-    struct counter replicas_rejoined; /* empty replicas that got their vote back */
+    struct counter diverged_directories; /* a gauge */
+    struct counter replicas_rejoined;    /* empty replicas that got their vote back */
     struct counter scrubbed_bytes;
     struct counter scrub_damage_found;
     struct counter scrub_passes; /* passes over all groups of this shard */

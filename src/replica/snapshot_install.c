@@ -172,6 +172,12 @@ void replica_install_chunk(struct replica_group *group, uint32_t from,
         /* An install runs, the leader is an old one, or its first heartbeat is still to come. */
         return;
     }
+    if (raft_contradicts_commit(group->raft, chunk->place.log_index, chunk->place.log_term)) {
+        /* The leader has dropped the entries that would show where the two logs part. */
+        replica_group_report_divergence(group, log_start_offset(group->log),
+                                        "the leader's snapshot lacks entries that were committed");
+        return;
+    }
     int has = has_already(group, &chunk->place);
     if (has == 2) {
         answer(group, from, chunk->term, chunk->transfer_id, 0, REPLICA_SNAPSHOT_INSTALLED);

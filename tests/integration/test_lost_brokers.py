@@ -197,7 +197,7 @@ def test_a_forgotten_replica_does_not_serve_a_new_topic(learner_ahead):
     wait_for(learner.is_ready, "broker 4 has the metadata")
     wait_for(lambda: create_on_broker_4(first, "new") == TOPIC_ALREADY_EXISTS, "the topic exists")
     for starts in (1, 2):
-        wait_for(lambda wanted=starts: learner.log().count("a recovery has forgotten") == wanted, "the replica stops")
+        wait_for(lambda wanted=starts: learner.log().count("the metadata has forgotten") == wanted, "the replica stops")
         with Client(learner.kafka_port) as client:
             assert first_error(client.ask("fetch", 11, topics=[{"topic": "new", "partitions": [{"partition": 0}]}])) != 0
         assert learner.stop() == 0
@@ -207,7 +207,7 @@ def test_a_forgotten_replica_does_not_serve_a_new_topic(learner_ahead):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("learner_ahead", [6], indirect=True)
-def test_a_forgotten_replica_is_removed_when_other_brokers_get_its_group(learner_ahead):
+def test_a_forgotten_replica_is_kept_aside_when_other_brokers_get_its_group(learner_ahead):
     learner = learner_ahead.brokers[4]
     learner.kill()
     recover(learner_ahead, 1, "2,3", "--yes", "--allow-offline")
@@ -216,6 +216,7 @@ def test_a_forgotten_replica_is_removed_when_other_brokers_get_its_group(learner
     assert (learner.directory / "groups/1001").exists()
     learner.start()
     wait_for(lambda: not (learner.directory / "groups/1001").exists() and learner.is_ready(), "the replica is gone")
+    assert [path.name for path in learner.directory.glob("groups/1001.*-at-*")] == ["1001.diverged-1-at-0"]
 
 
 def lose_two(three):

@@ -305,6 +305,9 @@ static const struct metric_row rows[] = {
              "Times that damaged data was found in the log of a running Raft group."),
     REPLICAS("flotilla_replicas_quarantined_total", "", "counter", replicas_quarantined,
              "Damaged replicas that were moved aside and replaced by empty ones."),
+    REPLICAS("flotilla_diverged_directories", "", "gauge", diverged_directories,
+             "Directories groups/*.diverged-*: replicas that were kept aside, because they have "
+             "committed records that their partition has lost."),
     REPLICAS("flotilla_replicas_rejoined_total", "", "counter", replicas_rejoined,
              "Replicas that came back empty and have their vote again."),
     REPLICAS("flotilla_scrubbed_bytes_total", "", "counter", scrubbed_bytes,

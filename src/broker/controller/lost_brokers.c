@@ -202,7 +202,7 @@ static void write_result(struct lost_brokers *lost)
     struct file_work *file = file_work_new(lost, write_result_run, write_result_done);
     const struct {
         const char *name;
-        uint32_t value;
+        uint64_t value;
     } lines[] = {
         {"recoverable", census->recoverable},
         {"controllers", census->controllers},
@@ -216,11 +216,13 @@ static void write_result(struct lost_brokers *lost)
         {"gone", census->gone},
         {"offline_id", find_offline_member(lost)},
         {"affected_id", find_affected_broker(lost)},
+        {"awaited_id", census->awaited_id},
+        {"leaderless_group_id", census->leaderless_group_id},
     };
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         file->length +=
             (size_t)snprintf(file->text + file->length, sizeof file->text - file->length,
-                             "%s %" PRIu32 "\n", lines[i].name, lines[i].value);
+                             "%s %" PRIu64 "\n", lines[i].name, lines[i].value);
     }
     submit(file);
     lost->has_order = false;
@@ -235,19 +237,61 @@ struct count_message {
     struct lost_brokers_census census;
 };
 
-static void count_group(struct count_message *count, struct replica_group *group)
+/* An older copy of a replica can name members whose replicas were removed since, and these never
+ * answer.  So a running broker counts as lost for a partition that the metadata does not give it.
+ * If the metadata is behind and that broker has the newest copy, its answer still wins. */
+static bool has_no_replica(const struct broker_shard *shard, uint64_t raft_group_id,
+                           uint32_t broker_id)
+{
+    const struct cluster_topic *topic = NULL;
+    uint32_t number = 0;
+    uint32_t position = 0;
+    return shard->metadata_is_loaded && broker_id != shard->broker_id &&
+           cluster_group_find(shard->metadata, raft_group_id, &topic, &number) &&
+           !cluster_partition_find_replica(&topic->partitions[number], broker_id, &position) &&
+           (broker_is_live(shard, broker_id) ||
+            cluster_broker_find(shard->metadata, broker_id) == NULL);
+}
+
+/* Adds the members of a leaderless group that have no replica to the order, and notes in the census
+ * a member for which the group must wait. */
+static void judge_members(const struct broker_shard *shard, const struct replica_group *group,
+                          struct lost_brokers_order *order, struct lost_brokers_census *census)
+{
+    struct replica_group_view view;
+    replica_group_view(group, &view);
+    for (uint32_t i = 0; i < view.member_count; i++) {
+        uint32_t id = view.members[i].node_id;
+        if (id == shard->broker_id || is_declared_lost(order, id)) {
+            continue;
+        }
+        if (order->is_from_newest && order->count < LOST_BROKERS_MAX &&
+            has_no_replica(shard, replica_group_id(group), id)) {
+            order->ids[order->count++] = id;
+        } else if (!peer_link_responds(shard->links, id)) {
+            census->awaited_id = id;
+        }
+    }
+}
+
+static void count_group(const struct broker_shard *shard, struct count_message *count,
+                        struct replica_group *group)
 {
     struct lost_brokers_census *census = &count->census;
-    census->leaderless += replica_leadership(group).leader == 0 ? 1 : 0;
+    struct lost_brokers_order order = count->order;
+    if (replica_leadership(group).leader == 0) {
+        census->leaderless++;
+        census->leaderless_group_id = replica_group_id(group);
+        judge_members(shard, group, &order, census);
+    }
     if (count->is_watch) {
         census->recovering += replica_group_is_recovering(group) ? 1 : 0;
         return;
     }
-    const struct lost_brokers_order *order = &count->order;
     enum replica_result result =
-        order->is_from_newest
-            ? replica_group_recover_from_newest(group, order->ids, order->count, !order->is_trial)
-            : replica_group_recover(group, order->ids, order->count, !order->is_trial);
+        order.is_from_newest
+            ? replica_group_recover_from_newest(group, order.ids, order.count, !order.is_trial)
+            : replica_group_recover(group, order.ids, order.count, !order.is_trial);
     if (result == REPLICA_OK) {
         census->recoverable++;
         census->controllers += replica_group_id(group) == CLUSTER_CONTROLLER_GROUP_ID ? 1 : 0;
@@ -273,6 +317,10 @@ static void counted(struct broker_shard *shard, const void *data)
     sum->starting += count->census.starting;
     sum->recovering += count->census.recovering;
     sum->leaderless += count->census.leaderless;
+    if (count->census.leaderless > 0 && sum->awaited_id == 0) {
+        sum->leaderless_group_id = count->census.leaderless_group_id;
+        sum->awaited_id = count->census.awaited_id;
+    }
     ensure(lost->shards_awaited > 0);
     if (--lost->shards_awaited > 0) {
         return;
@@ -284,6 +332,8 @@ static void counted(struct broker_shard *shard, const void *data)
     if (count->is_watch) {
         lost->census.recovering = sum->recovering;
         lost->census.leaderless = sum->leaderless;
+        lost->census.leaderless_group_id = sum->leaderless_group_id;
+        lost->census.awaited_id = sum->awaited_id;
     } else {
         lost->census = *sum;
     }
@@ -296,7 +346,7 @@ static void count_groups(struct broker_shard *shard, const void *data)
     struct replica_group *group = NULL;
     size_t position = 0;
     while ((group = replica_group_next(shard->replicas, &position)) != NULL) {
-        count_group(&count, group);
+        count_group(shard, &count, group);
     }
     count.census.starting = replica_manager_is_starting_groups(shard->replicas) ? 1 : 0;
     if (count.lost != NULL) {

@@ -40,7 +40,10 @@ struct lost_brokers_census {
     uint32_t starting;    /* shards that are still starting groups */
     uint32_t recovering;  /* the recovery is in progress */
     uint32_t leaderless;
-    uint32_t gone; /* partitions of the cluster without any replica left */
+    uint64_t leaderless_group_id; /* one of them */
+    uint32_t awaited_id; /* a member of such a group that neither responds nor is declared lost; 0:
+                            none */
+    uint32_t gone;       /* partitions of the cluster without any replica left */
     /* Lost brokers whose directories the controller still accepts, though they are no voters. */
     uint32_t refusable;
 };

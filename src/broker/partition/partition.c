@@ -188,8 +188,8 @@ void partition_evict_below(struct partition *partition, uint64_t offset)
     configure_log(partition);
 }
 
-/* Stops a replica whose group id the metadata gives to another partition.  A recovery of the
- * controller group can forget a topic, and then gives its group ids out again. */
+/* Stops a replica whose group id the metadata gives to another partition.  A controller group that
+ * has lost entries can forget a topic, and then gives its group ids out again. */
 static bool stop_if_foreign(struct partition *partition)
 {
     const struct partition_spec *spec = &partition->spec;
@@ -199,18 +199,13 @@ static bool stop_if_foreign(struct partition *partition)
         (uuid_equal(&topic->id, &spec->topic_id) && number == spec->partition)) {
         return false;
     }
-    partition->is_foreign = true;
     if (partition->state == PARTITION_RUNNING &&
         replica_group_is_running(partition->shard->replicas, spec->raft_group_id)) {
-        replica_group_report_foreign(partition->group,
-                                     "it holds a partition that a recovery has forgotten");
+        replica_group_report_divergence(partition->group,
+                                        log_start_offset(replica_group_log(partition->group)),
+                                        "it holds a partition that the metadata has forgotten");
     }
     return true;
-}
-
-bool partition_is_foreign(const struct partition *partition)
-{
-    return partition != NULL && partition->is_foreign;
 }
 
 void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,

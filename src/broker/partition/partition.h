@@ -62,9 +62,6 @@ void partition_quarantine(struct broker_shard *shard, const struct partition_spe
 void partition_configure(struct broker_shard *shard, uint64_t raft_group_id,
                          const struct topic_rules *rules);
 struct partition *partition_find(struct broker_shard *shard, uint64_t raft_group_id);
-/* Returns true when the metadata has given the replica's group id to another partition.  Accepts
- * NULL. */
-bool partition_is_foreign(const struct partition *partition);
 const struct partition_spec *partition_spec_of(const struct partition *partition);
 
 /* The traffic of clients since the replica started. */

@@ -44,7 +44,6 @@ struct partition {
     struct topic_rules rules;
     bool knows_rules; /* false: they are the defaults, as the metadata lacks the topic */
     enum partition_state state;
-    bool is_foreign;
     struct partition_stopping
         *stopping; /* a stop in progress, or one that waits for the start; else NULL */
     struct replica_group *group; /* from RUNNING on */

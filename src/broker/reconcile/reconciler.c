@@ -205,6 +205,7 @@ static uint32_t start_missing(struct reconciler *reconciler, uint32_t actions_ma
 struct dead_replica {
     uint64_t raft_group_id;
     uint32_t placement; /* REPLICA_PLACEMENT_NONE: the whole group */
+    bool has_diverged;
 };
 
 static bool is_dead(const struct broker_shard *shard, const struct replica_group *group,
@@ -215,7 +216,8 @@ static bool is_dead(const struct broker_shard *shard, const struct replica_group
     uint32_t position = 0;
     uint64_t raft_group_id = replica_group_id(group);
     uint32_t placement = replica_group_placement(group);
-    *dead = (struct dead_replica){raft_group_id, REPLICA_PLACEMENT_NONE};
+    *dead = (struct dead_replica){raft_group_id, REPLICA_PLACEMENT_NONE,
+                                  replica_group_has_diverged(group)};
     if (raft_group_id < CLUSTER_FIRST_PARTITION_GROUP_ID ||
         raft_group_id >= cluster_next_group_id(shard->metadata)) {
         return false;
@@ -238,7 +240,8 @@ static bool is_unopened_dead(const struct broker_shard *shard, uint64_t raft_gro
     const struct cluster_topic *topic = NULL;
     uint32_t number = 0;
     uint32_t position = 0;
-    *dead = (struct dead_replica){raft_group_id, REPLICA_PLACEMENT_NONE};
+    *dead =
+        (struct dead_replica){.raft_group_id = raft_group_id, .placement = REPLICA_PLACEMENT_NONE};
     if (raft_group_id < CLUSTER_FIRST_PARTITION_GROUP_ID ||
         raft_group_id >= cluster_next_group_id(shard->metadata)) {
         return false;
@@ -254,7 +257,11 @@ static void remove_replica(struct reconciler *reconciler, const struct dead_repl
 {
     struct broker_shard *shard = reconciler->shard;
     struct reconciler_action *action = action_new(reconciler, dead->raft_group_id, false);
-    if (dead->placement == REPLICA_PLACEMENT_NONE) {
+    if (dead->has_diverged) {
+        /* The directory may be a last copy.  A later pass removes the empty one in its place. */
+        partition_quarantine(shard, partition_spec_of(partition_find(shard, dead->raft_group_id)),
+                             acted, action);
+    } else if (dead->placement == REPLICA_PLACEMENT_NONE) {
         trace_info("Removing Raft group %" PRIu64 ": its topic was deleted", dead->raft_group_id);
         partition_stop(shard, dead->raft_group_id, true, acted, action);
     } else {
@@ -265,7 +272,7 @@ static void remove_replica(struct reconciler *reconciler, const struct dead_repl
     }
 }
 
-/* Finds dead replicas that run, and dead ones that are foreign or too damaged to run, because
+/* Finds dead replicas that run, and dead ones that are too damaged to run, because
  * nobody repairs them any more.  Replicas that failed for other reasons wait for the next start. */
 static uint32_t find_dead(struct broker_shard *shard, struct dead_replica *dead, uint32_t count_max)
 {
@@ -278,9 +285,7 @@ static uint32_t find_dead(struct broker_shard *shard, struct dead_replica *dead,
     position = 0;
     while (count < count_max &&
            (group = replica_group_next_failed(shard->replicas, &position)) != NULL) {
-        uint64_t id = replica_group_id(group);
-        bool is_useless = replica_group_is_damaged(shard->replicas, id) ||
-                          partition_is_foreign(partition_find(shard, id));
+        bool is_useless = replica_group_is_damaged(shard->replicas, replica_group_id(group));
         count += is_useless && is_dead(shard, group, &dead[count]) ? 1 : 0;
     }
     position = 0;

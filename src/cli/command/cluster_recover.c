@@ -38,7 +38,9 @@ struct report {
         refused, gone;
     unsigned offline_id;  /* 0: none */
     unsigned affected_id; /* another broker that may have something to recover; 0: none */
-    bool knows_offline;   /* false: the broker is of a release that does not look */
+    unsigned awaited_id;  /* a broker for which a group without a leader waits; 0: none */
+    unsigned long long leaderless_group_id;
+    bool knows_offline; /* false: the broker is of a release that does not look */
 };
 
 /* ---- Files ---- */
@@ -72,7 +74,8 @@ static bool read_report(const struct recovery *recovery, struct report *report)
 {
     static const char format[] =
         "recoverable %u controllers %u led %u whole %u voteless %u recovering %u "
-        "leaderless %u refusable %u refused %u gone %u offline_id %u affected_id %u";
+        "leaderless %u refusable %u refused %u gone %u offline_id %u affected_id %u "
+        "awaited_id %u leaderless_group_id %llu";
     char path[PATH_BYTES_MAX];
     FILE *file = fopen(path_of(recovery, LOST_BROKERS_RESULT_FILE, path), "r");
     if (file == NULL) {
@@ -81,7 +84,7 @@ static bool read_report(const struct recovery *recovery, struct report *report)
     int fields = fscanf(file, format, &report->recoverable, &report->controllers, &report->led,
                         &report->whole, &report->voteless, &report->recovering, &report->leaderless,
                         &report->refusable, &report->refused, &report->gone, &report->offline_id,
-                        &report->affected_id);
+                        &report->affected_id, &report->awaited_id, &report->leaderless_group_id);
     fclose(file);
     unlink(path);
     report->knows_offline = fields >= 11;
@@ -200,7 +203,14 @@ static int report_outcome(const struct tool_options *options, const struct repor
                    report->gone);
         }
     }
+    if (report->leaderless > 0 && report->awaited_id != 0) {
+        return tool_fail("a Raft group waits for broker %u, which does not respond: start it, or "
+                         "add it to --lost, and run this command again",
+                         report->awaited_id);
+    }
     if (report->leaderless > 0) {
+        tool_fail("Raft group %llu has no leader; the broker's log names the reason",
+                  report->leaderless_group_id);
         return tool_fail("start every broker that still has its data, and run this command again: "
                          "all remaining copies of a group have to agree.  If a copy has "
                          "missed the removal of a broker, add that broker to --lost.  If the "
@@ -311,6 +321,12 @@ static int run_cluster_recover(const struct tool_options *options)
     status = confirm(options, &recovery);
     if (status == TOOL_DONE && !tool_has_flag(options, "--yes")) {
         status = run_trial(&recovery, &report); /* a broker may have stopped at the prompt */
+    }
+    if (status == TOOL_DONE && report.awaited_id != 0 && recovery.is_from_newest) {
+        fprintf(stderr,
+                "Waiting up to two minutes for broker %u, which may have the newest copy.  Start "
+                "it now.\n",
+                report.awaited_id);
     }
     if (status == TOOL_DONE) {
         status = send_order(&recovery, "recover", RECOVERY_SECONDS, &report);

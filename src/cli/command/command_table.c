@@ -65,6 +65,7 @@ const struct tool_command *const command_table[] = {
     &command_archive_claim,
     &command_archive_verify,
     &command_raft_status,
+    &command_salvage,
     &command_top,
     &command_bench,
     &command_fault_add,

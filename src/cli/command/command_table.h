@@ -69,6 +69,7 @@ extern const struct tool_command command_backup_restore;
 extern const struct tool_command command_archive_claim;
 extern const struct tool_command command_archive_verify;
 extern const struct tool_command command_raft_status;
+extern const struct tool_command command_salvage;
 extern const struct tool_command command_top;
 extern const struct tool_command command_bench;
 extern const struct tool_command command_fault_add;

@@ -44,6 +44,7 @@ cli_command_sources = files(
   'queue_reset.c',
   'quota.c',
   'replica_plan.c',
+  'salvage.c',
   'schema.c',
   'schema_import.c',
   'status.c',

@@ -418,8 +418,10 @@ bool replica_read_met_damage(int result)
     return result == -EBADMSG || result == -EIO;
 }
 
-void replica_group_report_foreign(struct replica_group *group, const char *reason)
+void replica_group_report_divergence(struct replica_group *group, uint64_t offset,
+                                     const char *reason)
 {
+    (void)offset;
     replica_group_report_damage(group, reason);
 }
 

@@ -73,9 +73,9 @@ static void malformed_entries_are_dropped(void **state)
     raft_free(raft);
 }
 
-/* Only a broken leader or a forged message contradicts committed entries.  This replica takes back
- * nothing that it has promised. */
-static void append_that_contradicts_committed_entries_is_ignored(void **state)
+/* A leader contradicts committed entries after a voter has lost data unnoticed.  This replica takes
+ * back nothing that it has promised. */
+static void append_that_contradicts_committed_entries_is_reported(void **state)
 {
     (void)state;
     struct raft *raft = new_follower();
@@ -104,6 +104,9 @@ static void append_that_contradicts_committed_entries_is_ignored(void **state)
     raft_check(raft);
     assert_int_equal(accepted.truncate_from, 0);
     assert_int_equal(accepted.first_entry, 1);
+    assert_int_equal(accepted.contradicted_index, 10);
+    assert_true(raft_contradicts_commit(raft, 10, 4) && raft_contradicts_commit(raft, 20, 2));
+    assert_false(raft_contradicts_commit(raft, 10, 3) || raft_contradicts_commit(raft, 20, 4));
     uint64_t term = 0;
     assert_true(raft_term_at(raft, 10, &term));
     assert_int_equal(term, 3);
@@ -286,7 +289,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_message_for_others_is_dropped),
         cmocka_unit_test(malformed_entries_are_dropped),
-        cmocka_unit_test(append_that_contradicts_committed_entries_is_ignored),
+        cmocka_unit_test(append_that_contradicts_committed_entries_is_reported),
         cmocka_unit_test(leader_ignores_appends_of_its_own_term),
         cmocka_unit_test(reply_of_a_non_member_changes_no_term),
         cmocka_unit_test(reply_of_a_member_raises_the_term),

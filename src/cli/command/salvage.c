@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * salvage.c -- flotilla salvage: prints the records in the directory of a replica that a broker has
+ * kept aside (replica/diverged.h), in the form that `flotilla produce -i json` reads.
+ *
+ * Segments are plain sequences of Kafka's record batches, so the command needs no broker.
+ */
+#include "base/array.h"
+#include "base/map.h"
+#include "cli/client/records.h"
+#include "cli/command/command_table.h"
+#include "cli/tool/message_json.h"
+#include "cli/tool/output.h"
+#include "wire/marker.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define OFFSET_IN_NAME "-at-"
+#define SEGMENT_NAME_BYTES 24 /* 20 digits and ".log" */
+
+struct salvaged_batch {
+    struct wire_batch head; /* its data is mapped until the process ends */
+    bool is_visible;        /* to a consumer with read_committed */
+};
+
+struct salvage {
+    int64_t from_offset;
+    struct salvaged_batch *batches;
+    size_t count;
+    size_t capacity;
+    bool has_gap; /* damage has ended a segment before the next one begins */
+};
+
+/* ---- Reading ---- */
+
+static int64_t base_offset_of(const char *path)
+{
+    return strtoll(path + strlen(path) - SEGMENT_NAME_BYTES, NULL, 10);
+}
+
+/* Notes the batches of a segment, and returns the offset behind the last one.  The walk ends at the
+ * first bytes that do not continue the log: a recycled file has old batches behind its own.
+ * Returns -1 after a message. */
+static int64_t read_segment(struct salvage *salvage, const char *path)
+{
+    struct stat status;
+    int descriptor = open(path, O_RDONLY | O_CLOEXEC);
+    bool is_open = descriptor >= 0 && fstat(descriptor, &status) == 0;
+    size_t length = is_open ? (size_t)status.st_size : 0;
+    const uint8_t *data =
+        length > 0 ? mmap(NULL, length, PROT_READ, MAP_PRIVATE, descriptor, 0) : NULL;
+    if (!is_open || data == MAP_FAILED) {
+        tool_fail("cannot read %s: %s", tool_shown(path), strerror(errno));
+        return -1;
+    }
+    close(descriptor);
+    int64_t offset = base_offset_of(path);
+    struct wire_batch head;
+    for (size_t at = 0;
+         at < length && wire_batch_read(&head, data + at, length - at) &&
+         head.base_offset == offset && head.last_offset_delta >= 0 && wire_batch_crc_matches(&head);
+         at += head.total_bytes) {
+        offset += (int64_t)head.last_offset_delta + 1;
+        if (offset > salvage->from_offset) {
+            array_reserve(salvage->batches, salvage->capacity, salvage->count + 1);
+            salvage->batches[salvage->count++] = (struct salvaged_batch){.head = head};
+        }
+    }
+    return offset;
+}
+
+/* Returns false after a message. */
+static bool read_segments(struct salvage *salvage, const glob_t *segments)
+{
+    for (size_t i = 0; i < segments->gl_pathc; i++) {
+        bool is_last = i + 1 == segments->gl_pathc;
+        int64_t next_offset = is_last ? INT64_MAX : base_offset_of(segments->gl_pathv[i + 1]);
+        int64_t end_offset = next_offset > salvage->from_offset
+                                 ? read_segment(salvage, segments->gl_pathv[i])
+                                 : next_offset;
+        if (end_offset < 0) {
+            return false;
+        }
+        if (!is_last && end_offset < next_offset) {
+            salvage->has_gap = true;
+            tool_fail("the offsets %lld to %lld are damaged or missing", (long long)end_offset,
+                      (long long)next_offset - 1);
+        }
+    }
+    return true;
+}
+
+/* A transactional batch is visible when the next marker of its producer commits, so this walks
+ * backwards.  Returns the number of records that have no marker. */
+static long long find_visible(struct salvage *salvage)
+{
+    struct map next_markers; /* by producer id + 1: the batch, which is_visible if it commits */
+    long long undecided = 0;
+    map_init(&next_markers);
+    for (size_t i = salvage->count; i-- > 0;) {
+        struct salvaged_batch *batch = &salvage->batches[i];
+        uint64_t key = (uint64_t)batch->head.producer_id + 1;
+        struct wire_marker marker;
+        if (!wire_batch_is_transactional(&batch->head)) {
+            batch->is_visible = true;
+        } else if (wire_marker_read(&marker, &batch->head)) {
+            batch->is_visible = marker.is_commit;
+            (void)map_take(&next_markers, key);
+            map_put(&next_markers, key, batch);
+        } else {
+            const struct salvaged_batch *next_marker = map_get(&next_markers, key);
+            batch->is_visible = next_marker != NULL && next_marker->is_visible;
+            undecided += next_marker == NULL ? batch->head.record_count : 0;
+        }
+    }
+    map_free(&next_markers);
+    return undecided;
+}
+
+/* ---- Printing ---- */
+
+/* Returns false after a message.  The directory does not tell topic and partition in a form that
+ * the tool reads, so the lines have neither. */
+static bool print_batch(const struct wire_batch *head, int64_t from_offset)
+{
+    struct records records;
+    records_open(&records, "", 0, (struct wire_bytes){head->data, (int32_t)head->total_bytes});
+    while (records_next(&records)) {
+        if (records.offset >= from_offset) {
+            json_t *line = message_to_json(&records.message, &records.arena);
+            json_object_del(line, "topic");
+            json_object_del(line, "partition");
+            json_dumpf(line, stdout, JSON_COMPACT);
+            json_decref(line);
+            putchar('\n');
+        }
+    }
+    if (records.error != NULL) {
+        tool_fail("the batch at offset %lld is unreadable: %s", (long long)head->base_offset,
+                  records.error);
+    }
+    records_close(&records);
+    return records.error == NULL;
+}
+
+static int print_visible(struct salvage *salvage)
+{
+    bool is_whole = !salvage->has_gap;
+    long long undecided = find_visible(salvage);
+    for (size_t i = 0; i < salvage->count; i++) {
+        if (salvage->batches[i].is_visible) {
+            is_whole &= print_batch(&salvage->batches[i].head, salvage->from_offset);
+        }
+    }
+    if (undecided > 0) {
+        tool_fail("warning: left out %lld records of transactions that were open in this copy",
+                  undecided);
+    }
+    return is_whole ? TOOL_DONE : TOOL_FAILED;
+}
+
+/* ---- The command ---- */
+
+static int run_salvage(const struct tool_options *options)
+{
+    char directory[PATH_MAX];
+    if (tool_positional(options, 0) == NULL) {
+        return tool_usage("salvage needs the directory of a replica");
+    }
+    if (realpath(tool_positional(options, 0), directory) == NULL || chdir(directory) != 0) {
+        return tool_fail("cannot open %s: %s", tool_shown(tool_positional(options, 0)),
+                         strerror(errno));
+    }
+    const char *named_offset = strstr(strrchr(directory, '/'), OFFSET_IN_NAME);
+    struct salvage salvage = {
+        .from_offset =
+            named_offset != NULL ? strtoll(named_offset + strlen(OFFSET_IN_NAME), NULL, 10) : 0};
+    if (!tool_take_number(options, "--from", 0, INT64_MAX, &salvage.from_offset)) {
+        return TOOL_USAGE;
+    }
+    glob_t segments;
+    int status = TOOL_FAILED;
+    if (glob("????????????????????.log", 0, NULL, &segments) != 0) {
+        tool_fail("%s has no segment: name the directory of one replica, below groups/",
+                  tool_shown(directory));
+    } else if (read_segments(&salvage, &segments)) {
+        status = print_visible(&salvage);
+    }
+    globfree(&segments);
+    memory_free(salvage.batches);
+    return status;
+}
+
+const struct tool_command command_salvage = {
+    .group = "salvage",
+    .name = "",
+    .usage = "DIRECTORY [--from OFFSET]",
+    .text = "Prints the records of a replica that a broker has kept aside.",
+    .details =
+        "A broker keeps a replica as groups/ID.diverged-N-at-OFFSET when it has committed\n"
+        "records that its partition has lost.  The command prints those from OFFSET on, one\n"
+        "JSON object a line, without aborted and open transactions.  It needs no broker.",
+    .options =
+        TOOL_OPTIONS({"--from", 0, "OFFSET", "begin here (default: the offset in the name)"}),
+    .examples = TOOL_EXAMPLES("flotilla salvage /var/lib/flotilla/groups/1001.diverged-1-at-4711"),
+    .positionals_max = 1,
+    .is_local = true,
+    .run = run_salvage,
+};

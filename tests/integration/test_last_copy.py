@@ -1,0 +1,89 @@
+"""A broker returns from a snapshot of its disk, and makes the cluster forget what only one other broker still has."""
+import json
+import shutil
+import signal
+
+import pytest
+
+from cluster import wait_for
+from share_consumer import create_topic
+from test_lost_brokers import recover
+from transactional import Brokers, Producer, succeed
+
+PRECIOUS = [f"precious-{number}" for number in range(10)]
+
+
+def values_of(lines):
+    return [json.loads(line)["value"] for line in lines.splitlines()]
+
+
+def put_back(copy, broker):
+    shutil.rmtree(broker.directory)
+    copy.rename(broker.directory)
+
+
+@pytest.mark.slow
+def test_a_replica_keeps_committed_records_that_its_leader_lacks(make_cluster):
+    cluster = make_cluster(tls=False, shards=1, transaction_topic_partitions=1).start()
+    first, second, third = cluster.brokers.values()
+    brokers = Brokers.of(cluster)
+    create_topic(brokers, "orders")
+    producer = Producer(brokers, "books").init()
+    cluster.tool("produce", "orders", "-v", "first")
+    wait_for(lambda: cluster.replicas_agree("orders"), "equal replicas")
+    third.kill()
+    cluster.tool("produce", "orders", "-v", "second")
+    second.pause()
+    copy = shutil.copytree(second.directory, cluster.directory / "snapshot")
+    second.process.send_signal(signal.SIGCONT)
+    cluster.tool("produce", "orders", stdin="\n".join(PRECIOUS[:-1]) + "\n")
+    for value, commits in ("aborted", False), (PRECIOUS[-1], True):
+        producer.send("orders", [value])
+        succeed(producer.try_end(commits))
+    wait_for(lambda: brokers.read("orders")[-1:] == PRECIOUS[-1:] and cluster.replicas_agree("orders"), "the commit on both brokers")
+    second.kill()
+    assert first.stop() == 0
+    put_back(copy, second)
+    second.start()
+    third.start()
+    cluster.wait_until_ready()
+    cluster.tool("produce", "orders", "-v", "later")
+    first.start()
+
+    (kept,) = wait_for(lambda: list(first.directory.glob("groups/1001.diverged-*")), "the replica is kept aside")
+    assert kept.name == "1001.diverged-1-at-2"
+    salvaged = cluster.tool("salvage", kept).stdout
+    assert values_of(salvaged) == PRECIOUS
+    assert values_of(cluster.tool("salvage", kept, "--from", 0).stdout) == ["first", "second", *PRECIOUS]
+    cluster.tool("produce", "orders", "--partition", 0, "-i", "json", stdin=salvaged)
+    assert cluster.tool("consume", "orders", "--exit").stdout.split() == ["first", "second", "later", *PRECIOUS]
+
+    first.kill()
+    first.start()
+    wait_for(first.is_ready, "broker 1 is ready")
+    wait_for(lambda: first.metric("flotilla_diverged_directories") > 0, "the alarm outlasts a restart")
+    for directory in first.directory.glob("groups/*.diverged-*"):
+        shutil.rmtree(directory)
+    wait_for(lambda: first.metric("flotilla_diverged_directories") == 0, "the alarm ends")
+
+
+@pytest.mark.slow
+def test_a_recovery_waits_for_no_broker_that_has_lost_its_place(make_cluster):
+    cluster = make_cluster(tls=False, shards=1).start()
+    first = cluster.brokers[1]
+    cluster.create_topic("orders", replication=3)
+    cluster.tool("produce", "orders", "-v", "first")
+    wait_for(lambda: cluster.replicas_agree("orders"), "equal replicas")
+    assert first.stop() == 0
+    copy = shutil.copytree(first.directory, cluster.directory / "copy")
+    first.start()
+    cluster.wait_until_ready()
+    cluster.tool("topic", "reassign", "orders", "--replicas", 1, "--wait")
+    wait_for(lambda: set(cluster.groups("orders")[0]) == {1}, "the other replicas are gone")
+    assert first.stop() == 0
+    put_back(copy, first)
+    (first.directory / "meta").unlink()
+    first.start()
+    first.wait_for_log("The cluster's metadata is loaded")
+    wait_for(lambda: recover(cluster, 1, "", "--newest-copy", "--yes", check=False).returncode == 0, "the recovery")
+    assert cluster.tool("consume", "orders", "--exit").stdout.split() == ["first"]
