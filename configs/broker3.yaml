@@ -18,8 +18,6 @@ peer_tls_ca: ./run/certs/ca.pem
 peer_tls_certificate: ./run/certs/broker3.pem
 peer_tls_key: ./run/certs/broker3.key
 
-default_replication_factor: 3
-
 # For trials: the console at localhost changes the cluster without a login.
 console_open_changes: true
 

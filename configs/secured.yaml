@@ -3,7 +3,6 @@
 broker_id: 1
 cluster_name: ships
 data_directory: data
-default_replication_factor: 3
 
 # The same list on every broker.
 controllers: [1@10.1.0.1:19092, 2@10.1.0.2:19092, 3@10.1.0.3:19092]

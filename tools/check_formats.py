@@ -40,6 +40,7 @@ CODECS = (
     Codec("given-up", "FORMAT", "broker/peer/given_up_directories.c"),
     Codec("commit-checkpoint", "CHECKPOINT_VERSION", "replica/commit_checkpoint_file.c",
           "commit_checkpoint_page_position"),
+    Codec("last-start", LEVEL, "broker/state/last_start.c"),
     Codec("generations", LEVEL, "broker/peer/generation_store.c", r"\w+_position"),
     Codec("tombstones", "TOMBSTONE_MAGIC", "replica/tombstones.c", "put_big_endian"),
     Codec("group", "RECORD_FORMAT", "replica/group_directory.c"),

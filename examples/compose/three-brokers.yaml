@@ -20,7 +20,6 @@ x-environment: &environment
   FLOTILLAD_ADMIN_LISTENER: 0.0.0.0:9644
   FLOTILLAD_PEER_LISTENER: 0.0.0.0:19092
   FLOTILLAD_CONTROLLERS: 1@broker1:19092,2@broker2:19092,3@broker3:19092
-  FLOTILLAD_DEFAULT_REPLICATION_FACTOR: 3
 
 # No broker depends on another: each becomes healthy only when the others run.
 services:

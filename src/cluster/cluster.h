@@ -219,6 +219,10 @@ const struct cluster_broker *cluster_broker_find(const struct cluster_metadata *
 const struct cluster_broker *cluster_broker_next(const struct cluster_metadata *metadata,
                                                  size_t *position); /* ascending ids */
 size_t cluster_broker_count(const struct cluster_metadata *metadata);
+/* Returns the number of registered brokers that are not leaving. */
+uint32_t cluster_staying_broker_count(const struct cluster_metadata *metadata);
+/* Returns true when the broker is registered, or has been and has left. */
+bool cluster_broker_has_joined(const struct cluster_metadata *metadata, uint32_t broker_id);
 /* Returns the cluster id for clients, which the first registration has set.  Returns zero before
  * that, and in a cluster whose first broker registered without an id; there the id follows from the
  * cluster's name. */

@@ -7,10 +7,12 @@
  * one of them on this broker.
  *
  * Invariant: while a broker is leaving, another one stays, and the staying brokers are enough for
- * every partition with a replica on the leaving one.
+ * every partition with a replica on the leaving one.  From level 17 on, internal topics are exempt,
+ * because the controller leader gives them fewer replicas (broker/balancer/internal_replicas.h).
  *
  * Locality: the shard that owns the copy.
  */
+#include "cluster/feature.h"
 #include "cluster/metadata.h"
 
 static uint32_t count_staying(const struct cluster_metadata *metadata, uint32_t leaver)
@@ -23,12 +25,32 @@ static uint32_t count_staying(const struct cluster_metadata *metadata, uint32_t 
     return staying;
 }
 
+uint32_t cluster_staying_broker_count(const struct cluster_metadata *metadata)
+{
+    return count_staying(metadata, 0);
+}
+
+bool cluster_broker_has_joined(const struct cluster_metadata *metadata, uint32_t broker_id)
+{
+    for (size_t i = 0; i < metadata->given_up_count; i++) {
+        if (metadata->given_up[i].broker_id == broker_id) {
+            return true;
+        }
+    }
+    return cluster_broker_find(metadata, broker_id) != NULL;
+}
+
 bool metadata_may_leave(const struct cluster_metadata *metadata, uint32_t broker_id,
                         struct metadata_want *want)
 {
     *want = (struct metadata_want){.staying = count_staying(metadata, broker_id)};
+    bool internal_topics_shrink =
+        cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_SAFE_DEFAULTS;
     for (size_t i = 0; i < metadata->topic_count; i++) {
         const struct cluster_topic *topic = &metadata->topics[i]->topic;
+        if (topic->is_internal && internal_topics_shrink) {
+            continue;
+        }
         for (uint32_t j = 0; j < topic->partition_count; j++) {
             want->replicas = cluster_partition_replication_factor(&topic->partitions[j]);
             if (want->replicas > want->staying) {

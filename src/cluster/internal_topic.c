@@ -130,13 +130,20 @@ int32_t internal_topic_partition_of(struct wire_string key, int32_t partition_co
     return (int32_t)(magnitude % (uint32_t)partition_count);
 }
 
-uint64_t internal_topic_raft_group(const struct cluster_metadata *metadata,
-                                   enum internal_topic_id id, struct wire_string key)
+const struct cluster_topic *internal_topic_in(const struct cluster_metadata *metadata,
+                                              enum internal_topic_id id)
 {
     struct wire_string name = internal_topics[id].name;
     const struct cluster_topic *topic =
         cluster_topic_find(metadata, name.data, (size_t)name.length);
-    if (topic == NULL || !topic->is_internal || !internal_topic_is_enabled(metadata, id)) {
+    return topic != NULL && topic->is_internal ? topic : NULL;
+}
+
+uint64_t internal_topic_raft_group(const struct cluster_metadata *metadata,
+                                   enum internal_topic_id id, struct wire_string key)
+{
+    const struct cluster_topic *topic = internal_topic_in(metadata, id);
+    if (topic == NULL || !internal_topic_is_enabled(metadata, id)) {
         return 0;
     }
     int32_t partition = internal_topic_partition_of(key, (int32_t)topic->partition_count);

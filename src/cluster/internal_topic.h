@@ -20,6 +20,7 @@ enum internal_topic_id {
 #define INTERNAL_TOPIC(id, ...) id,
 #include "cluster/internal_topic_table.h"
 #undef INTERNAL_TOPIC
+    INTERNAL_TOPIC_COUNT
 };
 
 struct internal_topic {
@@ -48,6 +49,9 @@ bool internal_topic_is_enabled(const struct cluster_metadata *metadata, enum int
 /* Returns the partition that stores a key: the absolute value of Java's String.hashCode() of the
  * key, modulo the partition count.  Tools find the key where Kafka has it. */
 int32_t internal_topic_partition_of(struct wire_string key, int32_t partition_count);
+/* Returns NULL while the cluster lacks the topic. */
+const struct cluster_topic *internal_topic_in(const struct cluster_metadata *metadata,
+                                              enum internal_topic_id id);
 /* Returns the Raft group whose leader coordinates a key, or 0 without the topic or its level. */
 uint64_t internal_topic_raft_group(const struct cluster_metadata *metadata,
                                    enum internal_topic_id id, struct wire_string key);

@@ -367,3 +367,29 @@ void placer_choose(struct placer *placer, uint32_t replica_count,
         }
     }
 }
+
+void placer_resize(struct placer *placer, const struct cluster_partition *partition,
+                   uint32_t replica_count, struct cluster_assignment *target)
+{
+    require(replica_count <= placer_replica_count_max(placer));
+    placer->replica_count = replica_count;
+    placer->partitions = target;
+    placer->first_group_id = partition->raft_group_id;
+    target->replica_count = 0;
+    for (uint32_t i = 0; i < cluster_partition_replication_factor(partition); i++) {
+        for (uint32_t position = 0; position < placer->count; position++) {
+            if (placer->candidates[position].id == partition->replicas[i]) {
+                target->replicas[target->replica_count++] = position;
+            }
+        }
+    }
+    require(target->replica_count <= replica_count);
+    for (uint32_t slot = target->replica_count; slot < replica_count; slot++) {
+        target->replicas[slot] = choose_follower(placer, 0, slot, 0);
+        target->replica_count++;
+        count_replica(placer, 0, slot, 1);
+    }
+    for (uint32_t slot = 0; slot < replica_count; slot++) {
+        target->replicas[slot] = placer->candidates[target->replicas[slot]].id;
+    }
+}

@@ -37,4 +37,10 @@ uint32_t placer_replica_count_max(const struct placer *placer);
 void placer_choose(struct placer *placer, uint32_t replica_count,
                    struct cluster_assignment *partitions, uint32_t count);
 
+/* Writes replica_count replicas for a partition of the placer's topic into target.  The partition
+ * keeps those of its brokers that are not leaving, in their order.  The same limit holds, and
+ * replica_count must not be below the number of kept brokers. */
+void placer_resize(struct placer *placer, const struct cluster_partition *partition,
+                   uint32_t replica_count, struct cluster_assignment *target);
+
 #endif

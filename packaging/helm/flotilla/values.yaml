@@ -32,7 +32,6 @@ schemaRegistry: false
 
 # Keys of the broker's config file (docs/reference/CONFIG.md). They win over these defaults of the chart:
 #   cluster_name: NAMESPACE.NAME; it cannot change later
-#   default_replication_factor: 3, or replicas if that is less
 #   peer_allow: every address, because pods get new ones
 #   authorization: true and first_admin: admin, unless insecure is true
 config:

@@ -104,6 +104,11 @@ static void take_error(struct topic_creation *creation,
                 creation->errors[i] != WIRE_ERROR_LEADER_NOT_AVAILABLE) {
                 log_refusal(creation->shard, result);
             }
+            if (creation->errors[i] == WIRE_ERROR_INVALID_REPLICATION_FACTOR &&
+                creation->shard->config->default_replication_factor == 0) {
+                /* A broker is still starting.  librdkafka would fail its records for this error. */
+                creation->errors[i] = WIRE_ERROR_LEADER_NOT_AVAILABLE;
+            }
         }
     }
 }

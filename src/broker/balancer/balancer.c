@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/balancer/internal_replicas.h"
 #include "broker/controller/controller.h"
 #include "broker/peer/live_brokers.h"
 #include "cluster/feature.h"
@@ -290,6 +291,10 @@ static void pass(struct broker_shard *shard)
         return;
     }
     if (balancer->is_planning || balancer->pending_records > 0) {
+        return;
+    }
+    balancer->pending_records += internal_replicas_adjust(shard, RECORDS_A_PASS_MAX, recorded);
+    if (balancer->pending_records > 0) {
         return;
     }
     uint64_t digest = digest_brokers(shard);

@@ -116,8 +116,8 @@ struct broker_config {
 
     bool auto_create_topics;
     int32_t default_partitions;
-    int32_t default_replication_factor;
-    char **topic_default_texts; /* "retention.ms=5", as they stand in the config file */
+    uint32_t default_replication_factor; /* 0: see replication_factor_default() */
+    char **topic_default_texts;          /* "retention.ms=5", as they stand in the config file */
     size_t topic_default_text_count;
     struct topic_config topic_defaults; /* the parsed topic_default_texts */
 

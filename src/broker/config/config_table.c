@@ -201,9 +201,10 @@ static const struct config_row rows[] = {
             "Creates a topic when a client asks for one that does not exist."),
     UINT("default_partitions", default_partitions, "1", 1, 100000, "num.partitions",
          "Partitions of a new topic when the request names no number."),
-    UINT("default_replication_factor", default_replication_factor, "1", 1, 15,
+    UINT("default_replication_factor", default_replication_factor, "0", 0, 15,
          "default.replication.factor",
-         "Replicas of each partition of a new topic when the request names no number."),
+         "Replicas of each partition of a new topic when the request names no number. 0: three, or "
+         "one on each broker of a smaller cluster."),
     LIST("topic_defaults", TEXT, topic_default_texts, topic_default_text_count, "", "",
          "Topic configs for topics that do not set them, as name=value: retention.ms=86400000, ... "
          "(docs/reference/KAFKA_CONFIGS.md)."),
@@ -216,7 +217,7 @@ static const struct config_row rows[] = {
          "Partitions of __consumer_offsets, a topic that the first consumer group creates."),
     UINT("offsets_topic_replication_factor", offsets_topic_replication_factor, "3", 1, 15,
          "offsets.topic.replication.factor",
-         "Replicas of each partition of __consumer_offsets. A cluster of fewer brokers creates one "
+         "Replicas of each partition of __consumer_offsets. A smaller cluster has one "
          "on each broker."),
     UINT("offsets_retention_minutes", offsets_retention_minutes, "10080", 1, INT32_MAX,
          "offsets.retention.minutes",

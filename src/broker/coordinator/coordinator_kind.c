@@ -7,6 +7,7 @@
 #include "broker/connection/request.h"
 #include "broker/coordinator/state_machine.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/replication_factor.h"
 
 #include <string.h>
 
@@ -43,19 +44,19 @@ static uint32_t config_number(const struct broker_config *config, size_t place)
     return number;
 }
 
-/* The topic gets as many of the wanted replicas as the cluster can hold.  The controllers count
- * even before they have registered, or the topic would keep too few replicas. */
+uint32_t coordinator_kind_replicas(const struct broker_shard *shard, enum internal_topic_id id)
+{
+    return config_number(shard->config, coordinator_kinds[id].replicas);
+}
+
 void coordinator_kind_shape(const struct broker_shard *shard, enum internal_topic_id id,
                             struct create_topics_request_creatable_topic *topic)
 {
     const struct coordinator_kind *kind = &coordinator_kinds[id];
-    size_t brokers = cluster_broker_count(shard->metadata);
-    size_t founders = shard->config->controller_count;
-    size_t max = brokers > founders ? brokers : founders;
-    uint32_t replicas = config_number(shard->config, kind->replicas);
     topic->num_partitions =
         kind->has_one_partition ? 1 : (int32_t)config_number(shard->config, kind->partitions);
-    topic->replication_factor = (int16_t)(replicas < max ? replicas : max > 0 ? max : 1);
+    topic->replication_factor =
+        (int16_t)replication_factor_possible(shard, coordinator_kind_replicas(shard, id));
     topic->configs = kind->configs;
     for (topic->configs_count = 0; kind->configs[topic->configs_count].name.length > 0;) {
         topic->configs_count++;

@@ -35,6 +35,8 @@ struct coordinator_kind {
 /* By enum internal_topic_id. */
 extern const struct coordinator_kind coordinator_kinds[];
 
+/* Returns the replicas that the config wants for the topic. */
+uint32_t coordinator_kind_replicas(const struct broker_shard *shard, enum internal_topic_id id);
 /* Fills in the partitions, replicas and configs with which the topic is created. */
 void coordinator_kind_shape(const struct broker_shard *shard, enum internal_topic_id id,
                             struct create_topics_request_creatable_topic *topic);

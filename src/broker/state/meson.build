@@ -12,6 +12,7 @@ broker_sources += files(
   'last_start.c',
   'lasting_delay.c',
   'own_generations.c',
+  'replication_factor.c',
   'sasl_facts.c',
   'shard_service.c',
 )

@@ -107,6 +107,11 @@ int16_t topics_default_replication_factor(struct admin_client *admin, const char
     return (int16_t)(is_known ? response.topics->replication_factor : -1);
 }
 
+int16_t topics_safe_replication_factor(const struct admin_client *admin, int32_t source_factor)
+{
+    return (int16_t)(source_factor == 2 && admin->broker_count >= 3 ? 3 : source_factor);
+}
+
 int16_t topics_default_configs(struct admin_client *admin, const char *new_name,
                                struct config_values *configs)
 {

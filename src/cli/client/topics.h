@@ -32,6 +32,9 @@ const struct topic_result *topics_delete(struct admin_client *admin, struct admi
 
 /* Returns the factor that a new topic would get, or -1 when the cluster does not tell it. */
 int16_t topics_default_replication_factor(struct admin_client *admin, const char *new_name);
+/* Returns the replicas for the copy of a topic.  Two become three where there are three brokers:
+ * Kafka goes on with one of two replicas, but a Raft group stops. */
+int16_t topics_safe_replication_factor(const struct admin_client *admin, int32_t source_factor);
 
 /* These three return the broker's error code; the client then has the reason. */
 int16_t topics_create_one(struct admin_client *admin, const char *name,

@@ -150,8 +150,8 @@ static void print_plan(const struct recovery *recovery, const struct report *rep
     fputs("  - Data that only the lost brokers had is gone for good.  If a remaining copy was\n"
           "    behind, this includes the newest messages, although they were acknowledged, and\n"
           "    the newest committed offsets, topics and configs.\n"
-          "  - Empty the data directory of a lost broker before it can start again; it is then\n"
-          "    filled anew.  The cluster refuses only the old directories that it knows.\n"
+          "  - Move the data directory of a lost broker aside before it can start again, and run\n"
+          "    flotillad --init.  The cluster refuses only the old directories that it knows.\n"
           "  - Every other broker must keep running.  One that is down may know newer topics.\n"
           "  - A broker that still has its data is not lost: start it instead.  If it runs where\n"
           "    the others cannot reach it, there will be two clusters with contradicting data.\n\n",

@@ -31,7 +31,8 @@ int16_t mirror_replication_factor(struct mirror *mirror, const struct admin_topi
         factor = MIN(factor, from->partitions[i].replicas.count);
     }
     int16_t usual = topics_default_replication_factor(mirror->target, from->name);
-    int32_t possible = MIN(factor, mirror->target->broker_count);
+    int32_t possible =
+        MIN(topics_safe_replication_factor(mirror->target, factor), mirror->target->broker_count);
     if (MAX(possible, usual) < factor) {
         mirror_note(mirror,
                     "%s has %d replicas in the source and gets %d, because no more brokers run in "

@@ -201,7 +201,10 @@ struct topic_settings restore_settings(struct restore *restore, const struct res
     int64_t factor = restore->wishes->replication_factor;
     settings.partition_count = (int32_t)old->partition_count;
     settings.replication_factor =
-        (int16_t)(factor > 0 ? factor : cluster_partition_replication_factor(old->partitions));
+        (int16_t)(factor > 0 ? factor
+                             : topics_safe_replication_factor(
+                                   restore->admin,
+                                   (int32_t)cluster_partition_replication_factor(old->partitions)));
     return settings;
 }
 

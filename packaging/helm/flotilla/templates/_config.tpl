@@ -11,7 +11,6 @@
   "cluster_name" (printf "%s.%s" .Release.Namespace $name)
   "data_directory" "/var/lib/flotilla"
   "controllers" $controllers
-  "default_replication_factor" $founders
   "peer_allow" (list "0.0.0.0/0" "::/0") }}
 {{- if .Values.insecure }}
   {{- $_ := set $config "allow_insecure" true }}

@@ -13,6 +13,7 @@
 #include "broker/controller/controller.h"
 #include "broker/controller/deleted_names.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/replication_factor.h"
 #include "cluster/internal_topic.h"
 #include "wire/create_topics.h"
 
@@ -38,7 +39,7 @@ static int32_t replication_factor_of(const struct broker_shard *shard, const req
     if (topic->assignments_count > 0) {
         return topic->assignments[0].broker_ids_count;
     }
-    return topic->replication_factor == -1 ? (int32_t)shard->config->default_replication_factor
+    return topic->replication_factor == -1 ? (int32_t)replication_factor_default(shard)
                                            : topic->replication_factor;
 }
 
@@ -120,7 +121,7 @@ static void create_topics_plan(struct metadata_write *write, uint32_t position,
         .config = configs,
         .config_count = (size_t)topic->configs_count,
         .default_partition_count = shard->config->default_partitions,
-        .default_replication_factor = shard->config->default_replication_factor,
+        .default_replication_factor = (int32_t)replication_factor_default(shard),
         .live_brokers = live,
         .live_broker_count = controller_live_brokers(shard, live, CLUSTER_BROKERS_MAX),
         .hints = controller_placement_hints(shard),

@@ -21,6 +21,7 @@
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/effective_config.h"
+#include "broker/state/replication_factor.h"
 #include "cluster/dynamic_config.h"
 #include "wire/describe_configs.h"
 
@@ -209,7 +210,12 @@ static char *started_with(struct description *description, const struct config_r
 {
     const struct broker_config *config = description->request->shard->config;
     char *value = allocate(description, VALUE_BYTES_MAX, 1);
-    if (value != NULL && !kafka_config_value(config, row->kafka_name, value, VALUE_BYTES_MAX)) {
+    if (value != NULL && strcmp(row->name, "default_replication_factor") == 0) {
+        /* Clients create topics with the number that they read here. */
+        snprintf(value, VALUE_BYTES_MAX, "%u",
+                 replication_factor_default(description->request->shard));
+    } else if (value != NULL &&
+               !kafka_config_value(config, row->kafka_name, value, VALUE_BYTES_MAX)) {
         broker_config_format(config, row, value, VALUE_BYTES_MAX);
     }
     return value;
