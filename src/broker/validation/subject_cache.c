@@ -187,7 +187,7 @@ struct subject *subject_of(struct broker_shard *shard, const char *topic,
     char name[CLUSTER_TOPIC_NAME_BYTES_MAX + sizeof "-value"];
     const char *suffix = part == WIRE_RECORD_KEY ? "-key" : "-value";
     size_t length = strlen(topic);
-    memcpy(name, topic, length);
+    memcpy(name, topic, length + 1);
     memcpy(name + length, suffix, strlen(suffix) + 1);
     length += strlen(suffix);
     struct subject *subject = map_get_bytes(&shard->subjects->by_name, name, length);
