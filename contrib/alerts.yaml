@@ -113,6 +113,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has found damaged data."
 
+      - alert: FlotillaReplicaDiverged
+        expr: flotilla_diverged_directories > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} keeps the last copy of acknowledged records that the cluster has lost."
+
       - alert: FlotillaProduceSlow
         expr: histogram_quantile(0.99, rate(flotilla_request_duration_seconds_bucket{request="Produce"}[5m])) > 0.5
         for: 10m

@@ -212,6 +212,17 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'flotilla_diverged_directories{job="flotilla",instance="a"}', values: 0 0 1 1 0}
+    alert_rule_test:
+      - alertname: FlotillaReplicaDiverged
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {job: flotilla, severity: critical, instance: "a"}
+            exp_annotations: {summary: "a keeps the last copy of acknowledged records that the cluster has lost."}
+      - {alertname: FlotillaReplicaDiverged, eval_time: 4m, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
       - {series: 'flotilla_request_duration_seconds_bucket{job="flotilla",instance="a",request="Produce",le="0.065536"}', values: 0+90x90}
       - {series: 'flotilla_request_duration_seconds_bucket{job="flotilla",instance="a",request="Produce",le="2.09715"}', values: 0+100x90}
       - {series: 'flotilla_request_duration_seconds_bucket{job="flotilla",instance="a",request="Produce",le="+Inf"}', values: 0+100x90}

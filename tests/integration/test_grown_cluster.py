@@ -150,14 +150,17 @@ def test_health_names_the_risks_until_their_remedies(make_cluster, tmp_path):
     cluster = found(make_cluster(tls=False, registry=True))
     (tmp_path / "schema.avsc").write_text('"string"')
     cluster.tool("schema", "register", "orders-value", tmp_path / "schema.avsc", "--registry", f"http://{cluster.brokers[1].registry}")
+    cluster.create_topic("early", replication=1)
     wait_for(lambda: not problems(cluster.brokers[1]), "a healthy broker")
     grow(cluster)
     for broker in cluster.brokers.values():
         wait_for(lambda broker=broker: problems(broker) == [
-            ("sole_controller", "Broker 1 would found a second cluster if it lost its disk."),
-            ("internal_topic_lacks_replicas", "The internal topic _schemas has 1 replica, and should have 3.")], "both risks")
+            ("sole_controller", "Broker 1 would found a second cluster on a new disk."),
+            ("fragile_topic", "Topic early has one replica, so a restart stops it and a lost disk loses it.")], "both risks")
     cluster.tool("cluster", "health", "--wait", "1m")
-    cluster.tool("topic", "reassign", "_schemas", "-r", 3, "--wait")
+    cluster.tool("topic", "reassign", "early", "-r", 2, "--wait")
+    wait_for(lambda: "early has two replicas" in str(problems(cluster.brokers[2])), "the smaller risk")
+    cluster.tool("topic", "reassign", "early", "-r", 3, "--wait")
     name_controllers(cluster, 1, 2, 3)
     cluster.brokers[1].stop()
     cluster.brokers[1].start()

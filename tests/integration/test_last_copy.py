@@ -7,6 +7,7 @@ import pytest
 
 from cluster import wait_for
 from share_consumer import create_topic
+from test_health_of_configs import problems
 from test_lost_brokers import recover
 from transactional import Brokers, Producer, succeed
 
@@ -62,6 +63,7 @@ def test_a_replica_keeps_committed_records_that_its_leader_lacks(make_cluster):
     first.start()
     wait_for(first.is_ready, "broker 1 is ready")
     wait_for(lambda: first.metric("flotilla_diverged_directories") > 0, "the alarm outlasts a restart")
+    wait_for(lambda: "Broker 1 keeps" in problems(cluster).get("diverged_replica", ""), "health raises it")
     for directory in first.directory.glob("groups/*.diverged-*"):
         shutil.rmtree(directory)
     wait_for(lambda: first.metric("flotilla_diverged_directories") == 0, "the alarm ends")

@@ -19,7 +19,7 @@
 /* From these on writes crawl, even if all brokers are alike. */
 #define SLOW_FLUSH_MS 500
 #define SLOW_LINK_MS 250
-#define STALLS_NAMED_MAX 10
+#define NAMED_MAX 10
 #define MS_PER_HOUR 3600000
 
 enum problem {
@@ -62,7 +62,8 @@ enum problem {
     QUEUE_OVERDUE,
     DELAY_STALLED,
     SOLE_CONTROLLER,
-    FEW_INTERNAL_REPLICAS,
+    FRAGILE_TOPIC,
+    REPLICAS_DIVERGED,
 };
 
 #define MAKE_ROOM                                                                                  \
@@ -169,8 +170,12 @@ static const struct problem_row {
                        "shows the target."},
     [SOLE_CONTROLLER] = {"sole_controller", false,
                          "Add the other brokers to its key controllers, and restart it."},
-    [FEW_INTERNAL_REPLICAS] = {"internal_topic_lacks_replicas", false,
-                               "Raise the number with `flotilla topic reassign TOPIC -r NUMBER`."},
+    [FRAGILE_TOPIC] = {"fragile_topic", false,
+                       "Use three brokers, `flotilla topic reassign TOPIC -r 3`, and a "
+                       "min.insync.replicas below the number of replicas."},
+    [REPLICAS_DIVERGED] = {"diverged_replica", true,
+                           "`flotilla salvage` prints the records of groups/*.diverged-* in its "
+                           "data directory. Send them again, and remove these directories."},
 };
 
 struct findings {
@@ -226,6 +231,12 @@ static void check_report(struct findings *findings, const struct view_broker *br
         add_problem(findings, REPLICAS_FAILED,
                     "Broker %u has stopped %" PRId64 " replica%s after an error.", broker->id,
                     broker->failed_replicas, plural(broker->failed_replicas));
+    }
+    if (broker->diverged_directories > 0) {
+        add_problem(findings, REPLICAS_DIVERGED,
+                    "Broker %u keeps %" PRId64
+                    " replica%s with acknowledged records that the cluster has lost.",
+                    broker->id, broker->diverged_directories, plural(broker->diverged_directories));
     }
     if (broker->upload_lag_ms / 60000 >= UPLOAD_LAG_MINUTES_MAX) {
         add_problem(findings, UPLOADS_BEHIND,
@@ -450,7 +461,7 @@ static void check_queues(struct findings *findings, const struct filtered_view *
         const struct view_topic *topic = &filtered->view->topics[i];
         for (const struct view_backlog *each = topic->backlogs; each != NULL; each = each->next) {
             count += has_problem(each, problem);
-            if (has_problem(each, problem) && named < STALLS_NAMED_MAX &&
+            if (has_problem(each, problem) && named < NAMED_MAX &&
                 filtered_view_has_backlog(filtered, each)) {
                 named++;
                 name_queue(findings, each, problem);
@@ -471,7 +482,7 @@ static void check_delay_topics(struct findings *findings, const struct filtered_
         const struct view_topic *topic = &filtered->view->topics[i];
         const char *obstacle = topic->delay.obstacle;
         count += obstacle != NULL;
-        if (obstacle != NULL && named < STALLS_NAMED_MAX &&
+        if (obstacle != NULL && named < NAMED_MAX &&
             filtered_view_has_topic(filtered, topic, VIEW_MAY_DESCRIBE)) {
             named++;
             add_problem(findings, DELAY_STALLED, "In delay topic %s, %s%s", topic->name, obstacle,
@@ -484,25 +495,51 @@ static void check_delay_topics(struct findings *findings, const struct filtered_
     }
 }
 
-/* Names the risks that a cluster keeps from the time when it was smaller.  A second replica alone
- * survives no failure, so it is not asked for. */
-static void check_growth(struct findings *findings, const struct cluster_view *view)
+static void check_sole_controller(struct findings *findings, const struct cluster_view *view)
 {
     for (size_t i = 0; i < view->broker_count; i++) {
         if (view->brokers[i].is_sole_controller && view->broker_count > 1) {
             add_problem(findings, SOLE_CONTROLLER,
-                        "Broker %u would found a second cluster if it lost its disk.",
+                        "Broker %u would found a second cluster on a new disk.",
                         view->brokers[i].id);
         }
     }
-    for (size_t i = 0; i < view->topic_count; i++) {
-        const struct view_topic *topic = &view->topics[i];
-        uint32_t wanted = topic->new_replication_factor;
-        if (topic->replication_factor < wanted && wanted > 2 && wanted <= view->broker_count) {
-            add_problem(findings, FEW_INTERNAL_REPLICAS,
-                        "The internal topic %s has %u replica%s, and should have %u.", topic->name,
-                        topic->replication_factor, plural(topic->replication_factor), wanted);
+}
+
+/* Returns what the failure of a single broker would do to the topic, or NULL. */
+static const char *fragility_of(const struct view_topic *topic)
+{
+    if (topic->fewest_replicas == 1) {
+        return "has one replica, so a restart stops it and a lost disk loses it";
+    }
+    if (topic->fewest_replicas == 2) {
+        return "has two replicas, so the restart of either broker stops it";
+    }
+    return topic->insync_replicas_min >= topic->fewest_replicas
+               ? "demands all replicas in min.insync.replicas, so a restart stops writes with "
+                 "acks=all"
+               : NULL;
+}
+
+/* On a single broker this would name every topic, and no change of a topic would help. */
+static void check_fragile_topics(struct findings *findings, const struct filtered_view *filtered)
+{
+    int64_t count = 0;
+    int64_t named = 0;
+    for (size_t i = 0; filtered->view->broker_count > 1 && i < filtered->view->topic_count; i++) {
+        const struct view_topic *topic = &filtered->view->topics[i];
+        const char *fragility = fragility_of(topic);
+        count += fragility != NULL;
+        if (fragility != NULL && named < NAMED_MAX &&
+            filtered_view_has_topic(filtered, topic, VIEW_MAY_DESCRIBE)) {
+            named++;
+            add_problem(findings, FRAGILE_TOPIC, "Topic %s %s.", topic->name, fragility);
         }
+    }
+    if (count > named) {
+        add_problem(findings, FRAGILE_TOPIC,
+                    "The failure of one broker would stop %" PRId64 " %stopic%s.", count - named,
+                    named > 0 ? "more " : "", plural(count - named));
     }
 }
 
@@ -539,7 +576,8 @@ void health_judge(const struct filtered_view *filtered, json_t *document)
     check_queues(&findings, filtered, QUEUE_OVERDUE, "past their retention");
     check_queues(&findings, filtered, QUEUE_PARKS, "parked");
     check_delay_topics(&findings, filtered);
-    check_growth(&findings, view);
+    check_sole_controller(&findings, view);
+    check_fragile_topics(&findings, filtered);
     json_object_set_new(document, "status",
                         json_string(findings.critical_count > 0 ? "critical" : status));
     json_object_set_new(document, "problems", findings.problems);

@@ -69,6 +69,7 @@ struct view_broker {
     int64_t size_bytes;
     int64_t connections;
     int64_t failed_replicas;
+    int64_t diverged_directories;
     int64_t upload_lag_ms; /* the highest of its shards */
     int64_t objects_ahead; /* of tiered storage, as the next two */
     int64_t paused_retentions;
@@ -122,7 +123,7 @@ struct view_topic {
     const char *name;
     bool is_internal;
     uint32_t replication_factor;
-    uint32_t new_replication_factor; /* if this internal topic were created now; else 0 */
+    uint32_t fewest_replicas; /* of any partition, after its running move */
     int64_t insync_replicas_min;
     int64_t retention_ms;
     int64_t retention_bytes;

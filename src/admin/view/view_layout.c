@@ -11,7 +11,6 @@
 #include "broker/api/topic/partition_status.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/own_profile.h"
-#include "broker/coordinator/coordinator_kind.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_profile.h"
@@ -128,16 +127,14 @@ static const char *override_text(struct cluster_view *view, const struct topic_c
     return value != NULL ? view_text(&view->arena, wire_string_from(value)) : NULL;
 }
 
-static uint32_t new_replication_factor(const struct broker_shard *shard,
-                                       const struct cluster_topic *topic)
+static uint32_t fewest_replicas(const struct cluster_topic *topic)
 {
-    const struct internal_topic *internal =
-        internal_topic_of(wire_string_from(topic->name), &topic->id);
-    struct create_topics_request_creatable_topic shape = {0};
-    if (internal != NULL) {
-        coordinator_kind_shape(shard, internal->id, &shape);
+    uint32_t fewest = CLUSTER_REPLICAS_MAX;
+    for (uint32_t i = 0; i < topic->partition_count; i++) {
+        uint32_t count = cluster_partition_replication_factor(&topic->partitions[i]);
+        fewest = count < fewest ? count : fewest;
     }
-    return (uint32_t)shape.replication_factor;
+    return fewest;
 }
 
 static void lay_topic(const struct broker_shard *shard, struct cluster_view *view,
@@ -150,7 +147,7 @@ static void lay_topic(const struct broker_shard *shard, struct cluster_view *vie
         .name = keep(view, known->name),
         .is_internal = known->is_internal,
         .replication_factor = cluster_partition_replication_factor(&known->partitions[0]),
-        .new_replication_factor = new_replication_factor(shard, known),
+        .fewest_replicas = fewest_replicas(known),
         .insync_replicas_min =
             strtoll(effective_config_text(shard, config, "min.insync.replicas"), NULL, 10),
         .retention_ms = strtoll(effective_config_text(shard, config, "retention.ms"), NULL, 10),
