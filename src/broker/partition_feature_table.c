@@ -16,8 +16,15 @@
 #include "broker/validation/partition_schemas.h"
 
 const struct partition_feature *const partition_feature_table[] = {
-    &mirror_feature,     &tier_feature,   &coordinator_feature, &validation_feature,
-    &delay_feature, /* stamps only validated batches; owns the tail of a topic
-                       that is not internal */
-    &compaction_feature, &backup_feature, &queue_feature,       NULL,
+    &mirror_feature,
+    &tier_feature,
+    &coordinator_feature,
+    &validation_feature,
+    /* Stamps only validated batches, and owns the tail of a topic that is not internal. */
+    &delay_feature,
+    &compaction_feature,
+    &backup_feature,
+    &queue_feature,
+    &time_audit_feature,
+    NULL,
 };
