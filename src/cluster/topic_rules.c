@@ -293,6 +293,10 @@ struct topic_rules topic_rules_resolve(const struct topic_facts *facts)
     set_features(&rules, facts, &config);
     set_log_limits(&rules, &config);
     set_compression(&rules, &config);
+    rules.keeps_letters = !rules.delays &&
+                          topic_config_boolean(&config, "errors.deadletterqueue.group.enable") &&
+                          topic_config_override(facts->own, "retention.ms") == NULL &&
+                          topic_config_override(facts->own, "retention.bytes") == NULL;
     rules.log_append_time =
         rules.delays ||
         strcmp(topic_config_text(&config, "message.timestamp.type"), "LogAppendTime") == 0;

@@ -60,6 +60,9 @@ struct topic_rules {
 
     /* The log: */
     bool expires; /* the cleanup.policy in force has "delete" */
+    /* A dead letter is the last copy of its job, so the brokers' default retention does not apply
+     * to a dead-letter topic.  A limit that the topic itself has does. */
+    bool keeps_letters;
     struct topic_limits segment;
     int64_t index_interval_bytes;
     bool deletes_old;              /* whole segments may go; false where only compaction deletes */

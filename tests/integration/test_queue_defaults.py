@@ -226,3 +226,17 @@ def test_a_queue_without_workers_follows_a_topic_that_is_made_anew_much_later(ma
     queue = unconfigured(cluster, "jobs", {"retention.ms": "-1"})
     queue.send(2)
     wait_for(lambda: offsets(queue) == [(0, 2)], "the jobs of the new topic")
+
+
+def test_dead_letters_expire_only_by_a_limit_of_their_own_topic(make_cluster):
+    cluster = make_cluster(size=1, **OWN_KEYS).start()
+    letters = unconfigured(cluster, "dlq.jobs")
+    letters.send(1)
+    cluster.tool("topic", "configure", "dlq.jobs", "errors.deadletterqueue.group.enable=true")
+    pass_days(cluster, 8)
+    cluster.tool("fault", "clean", "dlq.jobs")
+    (partition,) = json.loads(cluster.tool("topic", "describe", "dlq.jobs", "-o", "json").stdout)["partitions"]
+    assert (partition["start_offset"], partition["held_by"]) == (0, "dead-letters")
+    cluster.tool("topic", "configure", "dlq.jobs", "retention.ms=7d")
+    cluster.tool("fault", "clean", "dlq.jobs")
+    assert cluster.tool("consume", "dlq.jobs", "-e").stdout == ""
