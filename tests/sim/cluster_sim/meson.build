@@ -37,6 +37,8 @@ test('broker_sim_features', broker_sim, args: ['--seed', '100000000', '--seeds',
   priority: 1)
 test('broker_sim_accidents', broker_sim, args: ['--with', 'accident', '--seed', '1000', '--seeds', '20'],
   suite: 'sim', timeout: 300)
+test('broker_sim_missing_mounts', broker_sim, args: ['--with', 'unmounted', '--seed', '60000000', '--seeds', '12'],
+  suite: 'sim', timeout: 300)
 test('broker_sim_crash_loops', broker_sim, args: ['--with', 'crashloop', '--seed', '60000000', '--seeds', '10'],
   suite: long_if_instrumented, timeout: 300)
 test('broker_sim_backups', broker_sim, args: ['--with', 'backup', '--seed', '100000000', '--seeds', '6'],
