@@ -56,8 +56,8 @@ static struct subject_wait *wait_of(const struct partition *partition)
 }
 
 /* Returns what is wrong with the key or value, or NULL. */
-static const char *fault_of(const struct wire_record *record, const struct schema_demand *demand,
-                            const struct subject *subject)
+static const char *fault_of(struct broker_shard *shard, const struct wire_record *record,
+                            const struct schema_demand *demand)
 {
     struct wire_schema_id id;
     bool is_key = demand->part == WIRE_RECORD_KEY;
@@ -67,7 +67,7 @@ static const char *fault_of(const struct wire_record *record, const struct schem
     if (!wire_record_schema_id(record, demand->part, &id)) {
         return is_key ? "The key has no schema id." : "The value has no schema id.";
     }
-    if (subject_has(subject, &id)) {
+    if (subject_has(subject_of(shard, demand->topic, demand->part), &id)) {
         return NULL;
     }
     if (demand->is_of_target) {
@@ -90,7 +90,7 @@ static bool has_ids(const struct subject *subject, const struct produce_item *it
         struct wire_record record;
         struct wire_record_reader *reader = wire_record_reader_open(&item->batch, SIZE_MAX);
         while (has_all && wire_record_reader_next(reader, &record)) {
-            has_all = fault_of(&record, demand, subject) == NULL;
+            has_all = fault_of(scatter_item_shard(&item->head), &record, demand) == NULL;
         }
         has_all = has_all && wire_record_reader_error(reader) == NULL;
         wire_record_reader_close(reader);
@@ -113,7 +113,7 @@ static const char *list_faults(struct broker_shard *shard, struct produce_item *
         const char *fault = NULL;
         for (const struct schema_demand *demand = item->schema_check->demands;
              fault == NULL && demand != NULL; demand = demand->next) {
-            fault = fault_of(&record, demand, subject_of(shard, demand->topic, demand->part));
+            fault = fault_of(shard, &record, demand);
         }
         first = first != NULL ? first : fault;
         if (fault != NULL && errors != NULL) {

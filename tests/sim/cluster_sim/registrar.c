@@ -22,11 +22,11 @@
        */
 
 /* The subjects from CROSSED on get one common schema during the setup. */
-enum subject { KEPT, SCRATCH, CROSSED, SUBJECTS = CROSSED + 11 };
+enum subject { KEPT, SCRATCH, CROSSED, SUBJECTS = CROSSED + 12 };
 static const char *const names[SUBJECTS] = {
     "kept",        "scratch",         "input-value", "output-value", "table-value",
     "jobs-value",  "due.later-value", "copy0-value", "copy1-value",  "copy2-value",
-    "copy3-value", "copy4-value",     "copy5-value"};
+    "copy3-value", "copy4-value",     "copy5-value", "due-value"};
 static const char *const validated_names[CROSSED] = {VALIDATOR_TOPIC "-value",
                                                      VALIDATOR_TOPIC "-key"};
 
