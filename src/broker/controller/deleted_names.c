@@ -66,8 +66,9 @@ void deleted_names_add(struct broker_shard *shard, struct wire_string name)
 
 bool deleted_name_is_reserved(const struct broker_shard *shard, struct wire_string name)
 {
-    return map_get_bytes(&shard->deleted_names->by_name, name.data, wire_string_bytes(name)) !=
-           NULL;
+    const struct deleted_names *names = shard->deleted_names;
+    return names != NULL &&
+           map_get_bytes(&names->by_name, name.data, wire_string_bytes(name)) != NULL;
 }
 
 static void waited(struct metadata_wait *wait)

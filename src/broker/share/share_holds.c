@@ -19,7 +19,7 @@
 
 #include <inttypes.h>
 
-#define SNAPSHOT_MARK (-3)
+#define SNAPSHOT_MARK (-4)
 /* The time that a note has for its commit, before share_holds_follow() repeats it. */
 #define REPEAT_MS 1000
 

@@ -36,6 +36,8 @@ static struct outcome read_with(const char *variable, const char *flags)
     struct config_sources sources;
     struct config_faults faults = {0};
     broker_config_init(&config);
+    setenv("FLOTILLAD_DATA_DIRECTORY", "data", 1);
+    setenv("KAFKA_LOG_DIRS", "data", 1);
     setenv(variable, "true", 1);
     assert_true(config_sources_read(&sources, words, &config, &faults));
     unsetenv(variable);
