@@ -54,7 +54,7 @@ class CheckFormats(unittest.TestCase):
         self.assertIn("src/log/secret.c writes a format by hand", said)
 
     def test_new_versions_and_comments_pass_after_add(self):
-        self.change("log/index.c", "put_uint32(at, 0)", "put_uint32(at, 1)")
+        self.change("log/index.c", "put_uint32(at, index->count)", "put_uint64(at, index->count)")
         self.change("log/index.c", "INDEX_VERSION 1u", "INDEX_VERSION 99u")
         newest = int(re.search(r"versions 0-(\d+)", (ROOT / "src/wire/schemas/peer_ping.schema").read_text())[1])
         self.change("wire/schemas/peer_ping.schema", f"versions 0-{newest}", f"versions 0-{newest + 1}")
