@@ -28,6 +28,24 @@ def fill(cluster):
     succeed(worker.acknowledge((0, 3, [ACCEPT, RELEASE, ACCEPT, RELEASE])))
     if level_of(cluster.brokers[1]) >= 12:
         fill_locks(cluster, brokers)
+    if level_of(cluster.brokers[1]) >= 17:
+        fill_parked(cluster, brokers)
+
+
+def fill_parked(cluster, brokers):
+    """Leaves a parked job, which only its queue's hold keeps from retention."""
+    queue = Queue(brokers, "parked", share_retention_grace_seconds=2**31 - 1, share_give_up_action="park")
+    cluster.tool("queue", "reset", "parked", "-t", "parked", "--to", "beginning")
+    queue.send(2)
+    worker = queue.worker()
+    assert worker.take() == [(0, 1, 1)]
+    succeed(worker.acknowledge((0, 1, [REJECT, ACCEPT])))
+    cluster.tool("topic", "configure", "parked", "retention.ms=1")
+
+
+def check_parked(cluster):
+    assert cluster.tool("queue", "redrive", "parked").stdout == "released 1 parked message of parked\n"
+    assert cluster.tool("consume", "parked", "--share", "parked", "-e").stdout == "job 0\n"
 
 
 def fill_locks(cluster, brokers):

@@ -4,6 +4,7 @@ import time
 
 import pytest
 
+import stored_queues
 from cluster import Cluster, wait_for
 from conftest import show_logs
 from messages import batch
@@ -11,6 +12,7 @@ from share_consumer import ACCEPT, REJECT, RELEASE, Queue, create_topic, ranges
 from test_backlog_view import wait_until_told
 from test_console_routes import ask as ask_console
 from test_health_of_configs import problems
+from test_restore import SMALL, back_up, destroy, restore
 from test_share_groups import KEYS, Member, ask, offsets, reset
 from transactional import Brokers, Producer, first_error, succeed
 
@@ -240,3 +242,14 @@ def test_dead_letters_expire_only_by_a_limit_of_their_own_topic(make_cluster):
     cluster.tool("topic", "configure", "dlq.jobs", "retention.ms=7d")
     cluster.tool("fault", "clean", "dlq.jobs")
     assert cluster.tool("consume", "dlq.jobs", "-e").stdout == ""
+
+
+def test_a_restored_parked_job_outlasts_its_retention(make_cluster, tmp_path):
+    old = make_cluster(archive_url=f"file://{tmp_path}/archive", **SMALL).start()
+    stored_queues.fill_parked(old, Brokers.of(old))
+    back_up(old)
+    destroy(old)
+    new = make_cluster(**SMALL | {"retention_check_ms": 100}).start()
+    restore(new, tmp_path / "archive", "--expired", "delete")
+    wait_for(lambda: "past their retention" in new.tool("queue", "describe", "parked").stderr, "the hold")
+    stored_queues.check_parked(new)
