@@ -443,6 +443,7 @@ static void add_backlogs(void)
                                                                 .raft_group_id = FIRST_GROUP_ID + i,
                                                                 .lag = 10,
                                                                 .acquired = 3,
+                                                                .grace_left_ms = -1,
                                                                 .oldest_ms = START_MS - 1000 * i,
                                                                 .outcomes = &world.accepted[i],
                                                                 .outcomes_count = 1};
@@ -508,12 +509,18 @@ static void stalled_backlogs_are_named_only_with_the_rights(void **state)
     add_backlogs();
     world.shares[0].obstacle = SHARE_OBSTACLE_LETTER_TOPIC_MISSING;
     world.delays[0].obstacle = DELAY_OBSTACLE_TARGET_MISSING;
+    world.shares[0].parked = 2;
+    world.shares[0].grace_left_ms = 90000;
     world.leaders[1] = 0;
     look_after(0);
+    expect("/v1/health", "Queue billing of topic orders has parked 2 jobs.");
+    expect("/metrics", "retention_grace_seconds{group='billing',topic='orders'} 90.000\n");
     expect("/v1/health", "In queue billing of topic orders, dead letters wait");
     expect("/metrics", "queue_stalled{group='billing',topic='orders'} 1\n");
     world.permissions = (uint8_t[]){VIEW_MAY_DESCRIBE, 0};
     expect("/v1/health", "Jobs are stalled in 1 queue.");
+    expect("/v1/health", "Jobs are parked in 1 queue.");
+    expect("/v1/health", "Jobs are past their retention in 1 queue.");
     expect("/v1/topics", "'delay':{'target':null");
     no_page_names_what_the_http_client_may_not_describe(state);
 }
