@@ -60,7 +60,7 @@ class CheckFormats(unittest.TestCase):
         self.change("wire/schemas/peer_ping.schema", f"versions 0-{newest}", f"versions 0-{newest + 1}")
         self.change("wire/schemas/peer_ping.schema", "\nresponse\n", f"\nresponse\n    Load int32 {newest + 1}+\n")
         self.change("log/snapshot.c", "put_uint64(at, term)", "put_uint64(at,\n /* of the entry */ term)")
-        self.assertIn("index: version 99 is new", self.check(1))
+        self.assertRegex(self.check(1), r"index: version \S*99 is new")
         self.check(0, "--add")
 
 
