@@ -2,6 +2,7 @@
 import contextlib
 import json
 import signal
+import socket
 import subprocess
 import time
 
@@ -226,6 +227,17 @@ def test_a_closed_pipe_accepts_only_what_was_read(scene):
     scene.queue.send(600)
     assert scene.sh.run(f"flotilla consume {scene.name} --share {scene.name} | head -5").stdout.splitlines() == jobs(5)
     assert scene.described().items() >= {"accepted": 5, "retrying": 2, "waiting": 595, "members": []}.items()
+
+
+def test_a_closed_socket_pair_accepts_only_what_was_read(scene):
+    """Node.js gives its children sockets in place of pipes."""
+    scene.queue.send(30)
+    reader, writer = socket.socketpair()
+    with writer, scene.cluster.start_tool("consume", scene.name, "--share", scene.name, stdout=writer) as process:
+        with reader:
+            assert reader.recv(6) == b"job 0\n" and reader.recv(1, socket.MSG_PEEK)
+        assert process.wait(PATIENCE_SECONDS) == -signal.SIGPIPE
+    assert scene.described().items() >= {"accepted": 1, "waiting": 29}.items()
 
 
 def test_a_slow_reader_keeps_its_job_past_the_lock_and_leaves_the_others(scene):

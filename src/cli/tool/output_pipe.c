@@ -26,13 +26,19 @@
 static struct {
     sighandler_t handler; /* of SIGPIPE, before output_pipe_begin() */
     bool has_begun;
+    bool is_socket;
     bool has_lost_reader;
 } state;
 
 static bool is_empty(void)
 {
     int bytes = 0;
-    return ioctl(STDOUT_FILENO, FIONREAD, &bytes) == 0 && bytes == 0;
+    if (ioctl(STDOUT_FILENO, state.is_socket ? TIOCOUTQ : FIONREAD, &bytes) != 0 || bytes != 0) {
+        return false;
+    }
+    /* A reader that closes a socket discards the unread bytes, and leaves an error for them. */
+    struct pollfd output = {.fd = STDOUT_FILENO};
+    return !state.is_socket || (poll(&output, 1, 0) >= 0 && (output.revents & POLLERR) == 0);
 }
 
 static bool is_closed(long wait_ns)
@@ -44,7 +50,9 @@ static bool is_closed(long wait_ns)
 bool output_pipe_begin(void)
 {
     struct stat output;
-    state.has_begun = fstat(STDOUT_FILENO, &output) == 0 && S_ISFIFO(output.st_mode);
+    mode_t mode = fstat(STDOUT_FILENO, &output) == 0 ? output.st_mode : 0;
+    state.is_socket = S_ISSOCK(mode);
+    state.has_begun = state.is_socket || S_ISFIFO(mode);
     if (state.has_begun) {
         state.handler = signal(SIGPIPE, SIG_IGN);
     }

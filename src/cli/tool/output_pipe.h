@@ -4,7 +4,8 @@
  *
  * A pipe takes hundreds of messages that its reader, such as head or a worker that crashes, may
  * never see.  A command that acknowledges or commits messages therefore writes one at a time, and
- * waits until it has left the pipe.
+ * waits until it has left the pipe.  A socket counts as a pipe, because Node.js and some shells
+ * connect programs with a socket pair.
  *
  * Locality: main thread; blocks.
  */
