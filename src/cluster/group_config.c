@@ -78,6 +78,11 @@ size_t cluster_group_config_count(const struct cluster_metadata *metadata)
     return metadata->group_configs.count;
 }
 
+int64_t cluster_latest_queue_start_ms(const struct cluster_metadata *metadata)
+{
+    return metadata->latest_queue_start_ms;
+}
+
 static bool is_empty(const struct group_config *config)
 {
     return memcmp(config->is_set, unset.is_set, sizeof unset.is_set) == 0;
@@ -110,6 +115,11 @@ static struct entry *entry_new(const struct group_config *config)
 /* The config's texts may lie in the entry that it replaces. */
 static void put(struct cluster_metadata *metadata, const struct group_config *config)
 {
+    int64_t start_ms = 0;
+    if (group_config_offset_reset(config, &start_ms) == GROUP_OFFSET_RESET_BY_TIMESTAMP &&
+        start_ms > metadata->latest_queue_start_ms) {
+        metadata->latest_queue_start_ms = start_ms;
+    }
     struct entry *entry = is_empty(config) ? NULL : entry_new(config);
     (void)ordered_set_remove(&metadata->group_configs, &config->group_id);
     if (entry != NULL) {

@@ -106,6 +106,8 @@ const struct group_config *cluster_group_config(const struct cluster_metadata *m
 const struct group_config *cluster_group_config_next(const struct cluster_metadata *metadata,
                                                      const struct group_config *config);
 size_t cluster_group_config_count(const struct cluster_metadata *metadata);
+/* Returns a time that no share.auto.offset.reset=by_timestamp exceeds; 0: no group has had one. */
+int64_t cluster_latest_queue_start_ms(const struct cluster_metadata *metadata);
 
 struct group_config_request {
     struct wire_string group_id;

@@ -74,6 +74,7 @@ struct cluster_metadata {
     struct credential_table credentials;
     struct quota_table quotas;
     struct ordered_set group_configs;
+    int64_t latest_queue_start_ms; /* derived from group_configs */
     struct tiering_state tiering;
     struct archive_claimed_record archive_claim;
     struct security_changes changes;

@@ -283,6 +283,9 @@ static bool keeps_less(const char *name, const struct topic_config *before,
             return new_limit >= 0 && (old_limit < 0 || new_limit < old_limit);
         }
     }
+    if (strcmp(name, "errors.deadletterqueue.group.enable") == 0) {
+        return topic_config_boolean(before, name); /* see topic_rules_own_default() */
+    }
     return strcmp(name, "cleanup.policy") == 0 &&
            (adds_policy(before, after, "delete") || adds_policy(before, after, "compact"));
 }

@@ -15,6 +15,8 @@
 #include <string.h>
 #include <strings.h>
 
+#define CLOCK_TOLERANCE_MS 60000
+
 struct altered {
     struct group_config config;
     int16_t level;
@@ -149,6 +151,15 @@ static bool starts_by_timestamp(const struct group_config *config)
     return group_config_offset_reset(config, &time_ms) == GROUP_OFFSET_RESET_BY_TIMESTAMP;
 }
 
+/* Partitions note only the latest start time (queue_starts.h), so one in the future would also
+ * stand for all queues that are configured before it comes. */
+static bool starts_in_future(const struct group_config *config, int64_t wall_ms)
+{
+    int64_t time_ms = 0;
+    return group_config_offset_reset(config, &time_ms) == GROUP_OFFSET_RESET_BY_TIMESTAMP &&
+           time_ms - CLOCK_TOLERANCE_MS > wall_ms;
+}
+
 /* Returns true when a config besides share.auto.offset.reset shows the group to be a queue. */
 static bool has_queue_configs(const struct group_config *config)
 {
@@ -202,6 +213,11 @@ static bool alter_all(struct altered *altered, const struct group_config *before
                     GROUP_OFFSET_RESET_TIMESTAMP_PREFIX
                     " needs flotilla.version %d: run flotilla cluster upgrade",
                     CLUSTER_LEVEL_SAFE_DEFAULTS);
+        return false;
+    }
+    if (names_start && starts_in_future(&altered->config, request->wall_ms)) {
+        plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
+                    "the time of " GROUP_OFFSET_RESET_TIMESTAMP_PREFIX " lies in the future");
         return false;
     }
     for (enum group_config_key key = 0; key < GROUP_CONFIG_KEYS; key++) {

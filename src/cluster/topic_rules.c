@@ -284,19 +284,32 @@ static struct topic_rules plain_rules_of(const struct topic_config *config)
     };
 }
 
+const char *topic_rules_own_default(const struct topic_config *own,
+                                    const struct topic_config_row *row)
+{
+    bool is_limit =
+        strcmp(row->name, "retention.ms") == 0 || strcmp(row->name, "retention.bytes") == 0;
+    return is_limit && topic_config_boolean(own, "errors.deadletterqueue.group.enable") &&
+                   *topic_config_text(own, "delay.target") == '\0'
+               ? "-1"
+               : NULL;
+}
+
 struct topic_rules topic_rules_resolve(const struct topic_facts *facts)
 {
     struct topic_config config;
     topic_config_copy(&config, facts->defaults);
+    for (size_t i = 0; i < topic_config_row_count(); i++) {
+        const char *text = topic_rules_own_default(facts->own, topic_config_row(i));
+        if (text != NULL) {
+            topic_config_set(&config, topic_config_row(i), text, strlen(text));
+        }
+    }
     topic_config_add(&config, facts->own);
     struct topic_rules rules = plain_rules_of(&config);
     set_features(&rules, facts, &config);
     set_log_limits(&rules, &config);
     set_compression(&rules, &config);
-    rules.keeps_letters = !rules.delays &&
-                          topic_config_boolean(&config, "errors.deadletterqueue.group.enable") &&
-                          topic_config_override(facts->own, "retention.ms") == NULL &&
-                          topic_config_override(facts->own, "retention.bytes") == NULL;
     rules.log_append_time =
         rules.delays ||
         strcmp(topic_config_text(&config, "message.timestamp.type"), "LogAppendTime") == 0;

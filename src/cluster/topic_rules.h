@@ -60,9 +60,6 @@ struct topic_rules {
 
     /* The log: */
     bool expires; /* the cleanup.policy in force has "delete" */
-    /* A dead letter is the last copy of its job, so the brokers' default retention does not apply
-     * to a dead-letter topic.  A limit that the topic itself has does. */
-    bool keeps_letters;
     struct topic_limits segment;
     int64_t index_interval_bytes;
     bool deletes_old;              /* whole segments may go; false where only compaction deletes */
@@ -90,6 +87,10 @@ struct topic_facts {
 };
 
 struct topic_rules topic_rules_resolve(const struct topic_facts *facts);
+/* Returns the value that replaces the brokers' default in a topic with these configs, or NULL.  A
+ * dead letter is the last copy of its job, so a dead-letter topic has no default retention. */
+const char *topic_rules_own_default(const struct topic_config *own,
+                                    const struct topic_config_row *row);
 
 /* Returns a value of cleanup.policy. */
 const char *topic_policy_text(bool compacts, bool expires);

@@ -16,7 +16,7 @@ from test_restore import SMALL, back_up, destroy, restore
 from test_share_groups import KEYS, Member, ask, offsets, reset
 from transactional import Brokers, Producer, first_error, succeed
 
-INVALID_GROUP_ID, NOT_FOUND = 24, 69
+INVALID_GROUP_ID, INVALID_CONFIG, NOT_FOUND = 24, 40, 69
 DAY_MS = 86400_000
 OWN_KEYS = {"fault_injection": "true", "retention_check_ms": 100, "transaction_topic_partitions": 1, **KEYS}
 
@@ -131,6 +131,22 @@ def test_a_queue_begins_where_it_was_configured(cluster, topic_name):
     assert queue.worker().take() == [(1, 2, 1)]
 
 
+def test_a_configured_queue_gets_later_jobs_whatever_their_timestamps(make_cluster):
+    cluster = make_cluster(size=1, **OWN_KEYS).start()
+    jobs = unconfigured(cluster, "jobs", {"retention.ms": "-1"})
+    past_ms = int(time.time() * 1000) - DAY_MS
+    for name, first_timestamp in ("first", past_ms), ("second", -1), ("third", past_ms):
+        jobs.send(batch([f"before {name}"], first_timestamp=first_timestamp))
+        cluster.tool("queue", "configure", name, "share.delivery.count.limit=3")
+    jobs.send(batch(["backdated"], first_timestamp=past_ms))
+    jobs.send(batch(["present"]))
+    cluster.tool("fault", "clean", "jobs")
+    cluster.kill_and_restart()
+    sent = ["before second", "before third", "backdated", "present"]
+    for skipped, name in enumerate(["first", "second", "third"]):
+        assert cluster.tool("consume", "jobs", "--share", name, "-e").stdout.splitlines() == sent[skipped:]
+
+
 def test_a_queue_gets_the_first_jobs_of_a_topic_that_it_has_awaited(cluster, topic_name):
     awaiting = Queue.__new__(Queue)
     awaiting.brokers, awaiting.name = Brokers.of(cluster), topic_name
@@ -236,9 +252,14 @@ def test_dead_letters_expire_only_by_a_limit_of_their_own_topic(make_cluster):
     letters.send(1)
     cluster.tool("topic", "configure", "dlq.jobs", "errors.deadletterqueue.group.enable=true")
     pass_days(cluster, 8)
+    cluster.tool("topic", "configure", "dlq.jobs", "retention.bytes=100GB")
+    resource = {"resource_type": 2, "resource_name": "dlq.jobs"}
+    assert first_error(ask(letters, "alter_configs", 2, resources=[
+        {**resource, "configs": [{"name": "retention.bytes", "value": "-1"}]}])) == INVALID_CONFIG
+    (result,) = ask(letters, "describe_configs", 4, resources=[{**resource, "configuration_keys": ["retention.ms"]}])["results"]
+    assert [config["value"] for config in result["configs"]] == ["-1"]
     cluster.tool("fault", "clean", "dlq.jobs")
-    (partition,) = json.loads(cluster.tool("topic", "describe", "dlq.jobs", "-o", "json").stdout)["partitions"]
-    assert (partition["start_offset"], partition["held_by"]) == (0, "dead-letters")
+    assert cluster.tool("consume", "dlq.jobs", "-e").stdout == "job 0\n"
     cluster.tool("topic", "configure", "dlq.jobs", "retention.ms=7d")
     cluster.tool("fault", "clean", "dlq.jobs")
     assert cluster.tool("consume", "dlq.jobs", "-e").stdout == ""

@@ -76,6 +76,11 @@ def test_a_stored_share_group_goes_on(make_cluster):
     stored_queues.check(unpack(cluster, RELEASED / "format4-queues.tar.xz").start())
 
 
+def test_a_stored_hold_keeps_a_parked_job(make_cluster):
+    cluster = make_cluster(**stored_content.CONFIG, **stored_content.USERS, **stored_queues.CONFIG)
+    stored_queues.check_parked(unpack(cluster, RELEASED / "format17-holds.tar.xz").start())
+
+
 def test_stored_delay_topics_forward_what_waits_and_repeat_nothing(make_cluster):
     cluster = make_cluster(**stored_content.CONFIG, **stored_content.USERS, **stored_queues.CONFIG)
     for broker in cluster.brokers.values():

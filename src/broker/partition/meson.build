@@ -20,6 +20,7 @@ broker_sources += files(
   'partition_tier.c',
   'partition_transactions.c',
   'produce_stages.c',
+  'queue_starts.c',
   'read_replica.c',
   'record_read.c',
   'replica_error.c',

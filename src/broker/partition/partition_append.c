@@ -35,6 +35,7 @@
 #include "broker/partition/partition_records.h"
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/produce_stages.h"
+#include "broker/partition/queue_starts.h"
 #include "broker/partition/replica_error.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
@@ -285,6 +286,17 @@ void partition_count_appended(struct partition *partition, const struct wire_bat
     partition->traffic.bytes_in += batch->total_bytes;
 }
 
+/* The base timestamp is that of the first record, which may have none. */
+static int64_t earliest_time_ms(const struct produce_item *item)
+{
+    const struct wire_batch *batch = &item->batch;
+    if (wire_batch_is_log_append_time(batch)) {
+        return batch->max_timestamp;
+    }
+    return batch->base_timestamp < item->summary.earliest_ms ? batch->base_timestamp
+                                                             : item->summary.earliest_ms;
+}
+
 /* Proposes the batch to the Raft group. */
 static enum append_outcome propose(struct partition *partition, struct produce_item *item)
 {
@@ -307,9 +319,13 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
         (void)wire_batch_read(batch, item->data, batch->total_bytes);
     }
     uint64_t base_offset = 0;
-    enum replica_result result = replica_propose(
-        partition->group, item->recompressed != NULL ? item->recompressed : request_of(item)->frame,
-        item->data, batch->total_bytes, (uint32_t)batch->last_offset_delta + 1, &base_offset);
+    enum replica_result result = queue_starts_note(partition, earliest_time_ms(item));
+    if (result == REPLICA_OK) {
+        result = replica_propose(
+            partition->group,
+            item->recompressed != NULL ? item->recompressed : request_of(item)->frame, item->data,
+            batch->total_bytes, (uint32_t)batch->last_offset_delta + 1, &base_offset);
+    }
     switch (result) {
     case REPLICA_OK:
         break;

@@ -11,9 +11,6 @@ struct partition_hold partition_lowest_hold(const struct partition *partition,
                                             enum partition_removal removal)
 {
     struct partition_hold lowest = {NULL, PARTITION_NO_HOLD};
-    if (removal == PARTITION_RETENTION && partition->rules.keeps_letters) {
-        return (struct partition_hold){"dead-letters", 0};
-    }
     if (producer_open_count(partition->producers) > 0) {
         /* read_committed has not shown its records yet, nor any later ones. */
         lowest = (struct partition_hold){"transaction", partition_decided_offset(partition)};
@@ -93,8 +90,7 @@ static uint64_t reach_of(const struct partition *partition, enum partition_remov
 
 uint64_t partition_retention_reach(const struct partition *partition, int64_t now_ms)
 {
-    bool rests = partition->rules.is_mirror || partition->rules.keeps_letters;
-    return rests ? 0 : reach_of(partition, PARTITION_RETENTION, now_ms);
+    return partition->rules.is_mirror ? 0 : reach_of(partition, PARTITION_RETENTION, now_ms);
 }
 
 struct partition_hold partition_held_back(const struct partition *partition, int64_t now_ms)

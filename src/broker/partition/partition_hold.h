@@ -3,7 +3,7 @@
  * partition_hold.h -- the holds that keep records from retention and compaction.
  *
  * Open transactions and features (partition_feature.h) each name the first offset that they still
- * need.  Every removal stops at the lowest.  A topic with rules.keeps_letters holds all records.
+ * need.  Every removal stops at the lowest.
  *
  * Locality: the shard of the partition, which must run (partition_view()).
  */
@@ -22,8 +22,7 @@ struct partition_hold partition_lowest_hold(const struct partition *partition,
 /* Returns the lowest hold that keeps records which the topic's rules would remove by now. */
 struct partition_hold partition_held_back(const struct partition *partition, int64_t now_ms);
 /* Returns the offset below which total retention would delete by now, if no record were held.
- * Returns 0 where it rests altogether: in a mirror topic, and in one that keeps its dead letters.
- */
+ * Returns 0 for a mirror topic, whose total retention rests until its promotion. */
 uint64_t partition_retention_reach(const struct partition *partition, int64_t now_ms);
 /* Returns the topic's limits for one of the two retentions, with the lowest hold. */
 struct log_retention partition_retention(const struct partition *partition,

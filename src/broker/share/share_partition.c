@@ -9,6 +9,7 @@
 #include "base/task.h"
 #include "broker/config/group_bounds.h"
 #include "broker/partition/partition.h"
+#include "broker/partition/queue_starts.h"
 #include "broker/share/share_holds.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
@@ -201,8 +202,9 @@ static void time_found(struct time_search *find, enum read_outcome outcome)
     share->is_placing = false;
     /* After a failure the search is repeated when the gauges are counted. */
     if (share_partition_end_read(share) && share->phase == SHARE_ABSENT && outcome == READ_DATA) {
-        share_partition_begin(share, find->found.offset >= 0 ? find->found.offset
-                                                             : (int64_t)find->limit_offset);
+        int64_t offset = find->found.offset >= 0 ? find->found.offset : (int64_t)find->limit_offset;
+        int64_t noted_offset = queue_starts_offset(share->partition, share->placed_ms);
+        share_partition_begin(share, noted_offset < offset ? noted_offset : offset);
     }
 }
 
@@ -219,6 +221,7 @@ static void place(struct share_partition *share)
                                    ? io_wall_ms(share->shard->loop) - time_ms
                                    : time_ms;
         share->is_placing = true;
+        share->placed_ms = reset == GROUP_OFFSET_RESET_BY_TIMESTAMP ? time_ms : INT64_MAX;
         share->read_count++;
         share->find.timestamp_ms = timestamp_ms > 0 ? timestamp_ms : 0;
         share->find.limit_offset = (uint64_t)share_partition_visible_end(share);

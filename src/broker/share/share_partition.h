@@ -73,6 +73,7 @@ struct share_partition {
     uint64_t first_version; /* fixes the start offset; nothing is delivered until it is saved */
     int32_t state_epoch;    /* 0: no state; changes with each reset */
     int64_t created_ms;
+    int64_t placed_ms;      /* with is_placing: the time of by_timestamp, or INT64_MAX */
     int64_t grace_ms;       /* see struct share_configs */
     int64_t hold_repeat_ms; /* share_holds_follow() proposes nothing before this time */
     int64_t record_bytes;   /* mean size of the records that were read last */

@@ -39,14 +39,16 @@ size_t effective_config_values(const struct broker_shard *shard, const struct to
     struct layer layers[LAYERS];
     size_t count = 0;
     find_layers(shard, topic, layers);
-    for (size_t i = 0; i < LAYERS; i++) {
+    const char *own_default = topic != NULL ? topic_rules_own_default(topic, row) : NULL;
+    for (size_t i = 0; i < (own_default != NULL ? 1 : LAYERS); i++) {
         const char *text =
             layers[i].config != NULL ? topic_config_override_of(layers[i].config, row) : NULL;
         if (text != NULL) {
             values[count++] = (struct config_value){text, layers[i].source};
         }
     }
-    values[count++] = (struct config_value){row->default_text, CONFIG_SOURCE_DEFAULT};
+    values[count++] = (struct config_value){own_default != NULL ? own_default : row->default_text,
+                                            CONFIG_SOURCE_DEFAULT};
     return count;
 }
 

@@ -224,6 +224,7 @@ static void test_a_queue_begins_at_the_time_of_its_first_config(void **state)
     raise_level(CLUSTER_LEVEL_SAFE_DEFAULTS);
     assert_int_equal(set("a", RESET, "by_timestamp:"), WIRE_ERROR_INVALID_CONFIG);
     assert_int_equal(set("a", RESET, "by_timestamp:5s"), WIRE_ERROR_INVALID_CONFIG);
+    assert_int_equal(set("a", RESET, "by_timestamp:9000000000000"), WIRE_ERROR_INVALID_CONFIG);
     assert_int_equal(set("a", SESSION, "80"), WIRE_ERROR_NONE);
     assert_start("latest");
     for (wall_ms = 1800000000000; wall_ms < 1800000000002; wall_ms++) {
