@@ -242,8 +242,8 @@ static void choose_partitions(struct delay_round *round, const struct partition_
     qsort(round->copies, count, sizeof *round->copies, by_partition_and_time);
 }
 
-/* Producers may omit the key until the target is compacted, and compaction removes a record without
- * one.  So such a record gets its origin as the key, which no other record has. */
+/* Producers may omit the key until the target is compacted, and readers of such a topic expect one.
+ * So such a record gets its origin as the key, which no other record has. */
 static void add_record(struct wire_batch_writer *writer, struct wire_record record,
                        const struct delay_sending *sending, int64_t offset)
 {

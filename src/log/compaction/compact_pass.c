@@ -286,13 +286,14 @@ static bool stays(const struct wire_record *record, void *context)
     struct judging *judging = context;
     const struct compact_pass *pass = judging->pass;
     uint64_t offset = judging->base_offset + (uint64_t)record->offset_delta;
-    if (offset >= pass->end_offset) {
+    /* A record without a key is from before the topic was compacted, and nothing replaces it. */
+    if (offset >= pass->end_offset || record->key.length < 0) {
         return true;
     }
     uint64_t newest;
-    bool is_void = record->key.length < 0 || (key_table_find(&pass->keys, record->key.data,
-                                                             (size_t)record->key.length, &newest) &&
-                                              newest > offset);
+    bool is_void =
+        key_table_find(&pass->keys, record->key.data, (size_t)record->key.length, &newest) &&
+        newest > offset;
     bool is_spent = !is_void && record->value.length < 0 && offset < pass->tombstone_offset &&
                     !pass->has_unreadable;
     judging->removed += is_void || is_spent;

@@ -325,7 +325,11 @@ static void check_what_is_gone(const bool *is_shown, uint64_t end_offset)
     }
     for (uint64_t offset = 0; offset < end_offset; offset++) {
         const struct keyed_record *record = &keyed.list[offset].record;
-        bool is_newest = record->key != KEYED_NO_KEY && newest[record->key] == offset;
+        if (record->key == KEYED_NO_KEY) {
+            assert_true(is_shown[offset]); /* nothing replaces it */
+            continue;
+        }
+        bool is_newest = newest[record->key] == offset;
         bool may_be_spent = record->value == KEYED_TOMBSTONE && offset < keyed.spent_offset;
         if (is_newest && !may_be_spent) {
             assert_true(is_shown[offset]);
