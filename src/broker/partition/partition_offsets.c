@@ -17,7 +17,7 @@
 struct offset_part {
     struct scatter_part part; /* first */
     struct list searches;     /* items that wait for the running search */
-    size_t budget_bytes;      /* left for its searches */
+    size_t unpacked_bytes;    /* taken by its searches from their budgets */
     bool is_searching;
     bool is_beginning_searches;
 };
@@ -116,7 +116,7 @@ static void end_search(struct offset_item *item, enum wire_error error)
 static void searched(struct time_search *search, enum read_outcome outcome)
 {
     struct offset_item *item = container_of(search, struct offset_item, find);
-    part_of(item)->budget_bytes = search->budget_bytes;
+    part_of(item)->unpacked_bytes += TIME_SEARCH_BUDGET_BYTES_MAX - search->budget_bytes;
     item->found_offset = search->found.offset;
     item->found_timestamp_ms = search->found.timestamp_ms;
     item->found_epoch = search->found.leader_epoch;
@@ -136,11 +136,17 @@ static void find_time(const struct partition *partition, struct offset_item *ite
         list_append(&part->searches, &item->node);
         return;
     }
+    /* Each search gets a whole budget, so that its result is exact.  Clients ask again for the
+     * partitions that a request of very dense batches does not reach. */
+    if (part->unpacked_bytes >= TIME_SEARCH_BUDGET_BYTES_MAX) {
+        complete(item, WIRE_ERROR_KAFKA_STORAGE_ERROR);
+        return;
+    }
     part->is_searching = true;
     item->find.timestamp_ms = item->timestamp_ms;
     item->find.wants_largest = item->timestamp_ms == OFFSET_MAX_TIMESTAMP;
     item->find.limit_offset = visible_end(partition, item);
-    item->find.budget_bytes = part->budget_bytes;
+    item->find.budget_bytes = TIME_SEARCH_BUDGET_BYTES_MAX;
     item->find.done = searched;
     time_search_start(partition, &item->find);
 }
@@ -257,7 +263,7 @@ static void perform(struct scatter_item *head)
     struct offset_item *item = container_of(head, struct offset_item, head);
     if (head == head->part->first) {
         list_init(&part_of(item)->searches);
-        part_of(item)->budget_bytes = TIME_SEARCH_BUDGET_BYTES_MAX;
+        part_of(item)->unpacked_bytes = 0;
     }
     list_node_init(&item->node);
     find_nothing(item);

@@ -287,6 +287,8 @@ static void assert_offsets(struct exchange *exchange, struct fixture *fixture,
     assert_int_equal(response.topics_count, count);
     for (int32_t i = 0; i < count; i++) {
         assert_int_equal(response.topics[i].partitions[0].offset, offsets[i]);
+        assert_int_equal(response.topics[i].partitions[0].error_code != WIRE_ERROR_NONE,
+                         offsets[i] < 0);
     }
     exchange_free(exchange);
 }
@@ -300,10 +302,10 @@ static void the_searches_of_a_request_share_a_budget(void **state)
     for (char name[] = "a"; name[0] <= 'e'; name[0]++) {
         add_compressed_topic(&fixture, name, 560000); /* more than a fifth of the budget */
     }
-    add_compressed_topic(&fixture, "f", 10); /* ordinary data needs no budget */
+    add_compressed_topic(&fixture, "f", 10);
     search_topics(&exchange, &fixture, "abcdef");
-    assert_offsets(&exchange, &fixture, (const int64_t[]){99, 99, 99, 99, 0, 99}, 6);
-    search_topics(&exchange, &fixture, "e");
+    assert_offsets(&exchange, &fixture, (const int64_t[]){99, 99, 99, 99, 99, -1}, 6);
+    search_topics(&exchange, &fixture, "f"); /* the retry of the client */
     assert_offsets(&exchange, &fixture, (const int64_t[]){99}, 1);
     fixture_close(&fixture);
 }
