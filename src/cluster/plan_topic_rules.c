@@ -96,6 +96,10 @@ static const char *delay_objection(const struct change *change)
         (is_copy(change) && !wire_string_equal(change->name, target))) {
         return NULL;
     }
+    if (change->topic != NULL && *topic_config_text(change->before, "delay.target") == '\0') {
+        return "only a new topic can get a delay.target, because the records of this one were not "
+               "checked for their times and the target's rules: create a delay topic";
+    }
     if (internal_topic_has_name(change->metadata, wire_string_from(target))) {
         return "an internal topic cannot be a delay.target";
     }

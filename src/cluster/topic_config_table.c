@@ -73,8 +73,8 @@ static const struct topic_config_row rows[] = {
          "delay.target. A change holds for the records that are appended after it."),
     STRING("delay.target", "", "", "", true,
            "Topic to which the brokers forward each record of this one when it is due. Empty: "
-           "none. Kafka has neither this config nor delay.ms, so a topic shows them only when they "
-           "are set."),
+           "none. Only a new topic can become a delay topic. Kafka has neither this config nor "
+           "delay.ms, so a topic shows them only when they are set."),
     LONG("delete.retention.ms", "log.cleaner.delete.retention.ms", "86400000", 0, MAX, true,
          "Shortest time for which compaction keeps tombstones, for consumers that are behind."),
     BOOLEAN("errors.deadletterqueue.group.enable", "", "false", true,

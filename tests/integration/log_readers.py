@@ -192,11 +192,11 @@ def queue_reset(log, _):
 def delay(log, _):
     with deleting(log.cluster, f"{log.name}.due") as target:
         create_topic(log.brokers, target, configs=KEPT)
-        log.make_writable()
-        result = log.cluster.tool("topic", "configure", log.name, f"delay.target={target}", check=not log.is_archived)
-        if log.is_archived:  # a tiered topic cannot be a delay topic
+        result = log.cluster.tool("topic", "configure", log.name, f"delay.target={target}", "cleanup.policy=delete", check=False)
+        if not log.is_mirror or log.is_archived:  # only a mirror topic follows a source that became a delay topic later
             assert result.returncode == 1 and "delay.target" in result.stderr
             return
+        log.make_writable()
         wait_for_count(log, target, len(log.committed()), passes=2)  # to schedule, and to forward
         expect(records_of(log.brokers, target), renumbered(log.committed()))
 

@@ -28,12 +28,13 @@ def plan(cluster, *flags):
     return json.loads(cluster.tool("cluster", "balance", "-o", "json", *flags).stdout)
 
 
-def create_on(cluster, topic, numbers, partitions=1):
+def create_on(cluster, topic, numbers, partitions=1, configs=None):
     """Creates a topic with every partition on these brokers."""
     assignments = [{"partition_index": index, "broker_ids": numbers} for index in range(partitions)]
     with Client(cluster.controller().kafka_port) as client:
         assert error_codes(client.ask("create_topics", 4, timeout_ms=30000, topics=[
-            {"name": topic, "num_partitions": -1, "replication_factor": -1, "assignments": assignments}])) == [0]
+            {"name": topic, "num_partitions": -1, "replication_factor": -1, "assignments": assignments,
+             "configs": [{"name": name, "value": value} for name, value in (configs or {}).items()]}])) == [0]
     cluster.leader_of(topic)
 
 

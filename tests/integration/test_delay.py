@@ -133,6 +133,8 @@ def test_configs_that_would_lose_or_circle_records_are_refused(cluster):
                             (["delay.target=other", "cleanup.policy=compact"], "compacted"), (["delay.ms=1"], "needs a delay.target")]:
         assert reason in refusal(cluster, "topic", "create", "third", *(f"--config={each}" for each in configs))
     assert "leads back" in refusal(cluster, "topic", "configure", "second", "delay.target=first")
+    make(cluster, "unchecked")
+    assert "only a new topic" in refusal(cluster, "topic", "configure", "unchecked", "delay.target=first")
 
 
 def test_only_committed_records_pass_a_chain(cluster):
@@ -318,8 +320,7 @@ def test_the_other_partitions_go_on_while_one_of_the_target_is_down(make_cluster
     succeed(first_error(brokers.ask_port(cluster.controller().kafka_port, "create_topics", 4, timeout_ms=30000, topics=[
         {"name": "split", "num_partitions": -1, "replication_factor": -1,
          "assignments": [{"partition_index": 0, "broker_ids": [1]}, {"partition_index": 1, "broker_ids": [3]}]}])))
-    create_on(cluster, "split.later", [1])
-    cluster.tool("topic", "configure", "split.later", "delay.target=split", "retention.ms=1", "segment.bytes=200")
+    create_on(cluster, "split.later", [1], configs={"delay.target": "split", "retention.ms": "1", "segment.bytes": "200"})
     turns = 0
 
     def send_to_both():

@@ -60,6 +60,12 @@ class Scene:
         assert result.stdout, result.stderr
         return tuple(json.loads(result.stdout)[name] for name in ("sent", "skipped", "repeated"))
 
+    def delay_letters(self, delay_ms):
+        """Makes the dead-letter topic anew, as a delay topic that leads back to the queue's topic."""
+        self.cluster.tool("topic", "delete", self.letters.name)
+        create_topic(self.brokers, self.letters.name, configs={CONSENT: "true", "delay.target": self.name, "delay.ms": str(delay_ms)})
+        self.letters = Queue.existing(self.brokers, self.letters.name)
+
     def reject(self, count):
         self.sh(f"flotilla consume {self.name} --share {self.name} -n {count} --acknowledge reject > /dev/null")
         wait_for(lambda: self.described()["lag"] == 0, "the dead letters")
@@ -317,6 +323,7 @@ def test_each_admin_port_redrives_with_the_rights_of_its_user(make_cluster):
 
 def test_letters_that_delay_topics_send_back_are_not_redriven(scene):
     create_topic(scene.brokers, f"{scene.name}.later", configs={"delay.target": scene.name})
+    scene.delay_letters(0)
     for target in (scene.name, f"{scene.name}.later"):
         scene.cluster.tool("topic", "configure", scene.letters.name, f"delay.target={target}")
         result = scene.run("redrive")
@@ -326,7 +333,7 @@ def test_letters_that_delay_topics_send_back_are_not_redriven(scene):
 
 def test_a_redrive_recovers_the_job_of_a_delayed_letter_without_a_copy(scene):
     scene.queue.configure(errors_deadletterqueue_copy_record_enable="false")
-    scene.cluster.tool("topic", "configure", scene.letters.name, f"delay.target={scene.name}", "delay.ms=3600000")
+    scene.delay_letters(3600000)
     scene.queue.send(batch(["job"]))
     scene.reject(1)
     scene.cluster.brokers[1].wait_for_log("forwards dead letters without key and value")

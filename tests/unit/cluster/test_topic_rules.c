@@ -191,6 +191,9 @@ static void two_features_go_together_unless_one_yields(void **state)
             begin_cluster();
             if (first == TOPIC_FEATURE_INTERNAL) {
                 assert_int_equal(create("__consumer_offsets", 0, configs[second]), fit);
+            } else if (second == TOPIC_FEATURE_DELAY && first != second) {
+                assert_true(create("t", 0, configs[first]));
+                assert_int_equal(alter("t", configs[second]), first == TOPIC_FEATURE_MIRROR);
             } else if (second != TOPIC_FEATURE_MIRROR) {
                 assert_true(create("t", 0, configs[first]));
                 assert_int_equal(alter("t", configs[second]), fit);
@@ -272,6 +275,17 @@ static void a_delay_topic_has_the_limits_of_its_whole_chain(void **state)
     cluster_metadata_free(metadata);
 }
 
+static void only_a_new_topic_becomes_a_delay_topic(void **state)
+{
+    (void)state;
+    begin_cluster();
+    assert_true(create("plain", 0, NULL) && create("later", 0, "delay.target=a"));
+    assert_false(alter("plain", "delay.target=a"));
+    assert_true(alter("later", "delay.target=b") && alter("later", "delay.target"));
+    assert_false(alter("later", "delay.target=b"));
+    cluster_metadata_free(metadata);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -281,6 +295,7 @@ int main(void)
         cmocka_unit_test(the_lags_of_compaction_may_meet_but_not_cross),
         cmocka_unit_test(the_rules_follow_every_source_of_a_value),
         cmocka_unit_test(a_delay_topic_has_the_limits_of_its_whole_chain),
+        cmocka_unit_test(only_a_new_topic_becomes_a_delay_topic),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
