@@ -14,6 +14,7 @@
 #include "broker/controller/controller_applier.h"
 #include "broker/controller/controller_maintenance.h"
 #include "broker/controller/deleted_names.h"
+#include "broker/controller/deletion_lease.h"
 #include "broker/controller/forward.h"
 #include "broker/controller/founding.h"
 #include "broker/controller/metadata_wait.h"
@@ -95,6 +96,7 @@ const struct shard_service *const shard_service_table[] = {
     &appender_service,
     &subject_cache_service,
     &assignor_service,
+    &deletion_lease_service,
     &retention_service,
     &tier_service,
     &compaction_service,

@@ -114,10 +114,8 @@ bool broker_shard_prepare(struct broker_shard *state, char *error, size_t error_
     state->loop = shard_loop(state->shard);
     state->end = shard_end_new(state);
     state->metadata = cluster_metadata_new();
-    const struct cluster_owner owner = {.broker_id = state->broker_id,
-                                        .defaults = state->config->topic_defaults,
-                                        .has_archive = *state->config->archive_url != '\0'};
-    cluster_set_owner(state->metadata, &owner);
+    topic_config_copy(&state->topic_defaults, &state->config->topic_defaults);
+    broker_shard_own_metadata(state);
     state->limits = effective_broker_limits(state);
     state->leaders = leader_table_new();
     map_init(&state->partitions);
@@ -158,6 +156,7 @@ static void free_members(struct broker_shard *state)
     map_free(&state->stoppable_parts);
     leader_table_free(state->leaders);
     cluster_metadata_free(state->metadata);
+    topic_config_clear(&state->topic_defaults);
 }
 
 void broker_shard_free(struct broker_shard *state)

@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "wire/batch.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -165,6 +167,53 @@ static struct topic_limits limits_of(const struct topic_config *config, const ch
 {
     return (struct topic_limits){topic_config_number(config, age_name),
                                  topic_config_number(config, size_name)};
+}
+
+struct topic_cleanup topic_cleanup_of(const struct topic_config *config)
+{
+    return (struct topic_cleanup){limits_of(config, "retention.ms", "retention.bytes"),
+                                  policy_has(config, "compact"), policy_has(config, "delete")};
+}
+
+static int64_t wider_limit(int64_t one, int64_t other)
+{
+    return one < 0 || (other >= 0 && one > other) ? one : other;
+}
+
+struct topic_cleanup topic_cleanup_common(struct topic_cleanup one, struct topic_cleanup other)
+{
+    return (struct topic_cleanup){{wider_limit(one.retention.ms, other.retention.ms),
+                                   wider_limit(one.retention.bytes, other.retention.bytes)},
+                                  one.compacts && other.compacts,
+                                  one.expires && other.expires};
+}
+
+static void set_text(struct topic_config *config, const char *name, const char *text)
+{
+    topic_config_set(config, topic_config_find(name, strlen(name)), text, strlen(text));
+}
+
+static bool store_limit(struct topic_config *config, const char *name, int64_t limit)
+{
+    char text[sizeof "-9223372036854775808"];
+    if (topic_config_number(config, name) == limit) {
+        return false;
+    }
+    snprintf(text, sizeof text, "%" PRId64, limit);
+    set_text(config, name, text);
+    return true;
+}
+
+bool topic_cleanup_store(struct topic_cleanup cleanup, struct topic_config *config)
+{
+    const struct topic_cleanup before = topic_cleanup_of(config);
+    bool has_changed = before.compacts != cleanup.compacts || before.expires != cleanup.expires;
+    if (has_changed) {
+        set_text(config, "cleanup.policy", topic_policy_text(cleanup.compacts, cleanup.expires));
+    }
+    has_changed |= store_limit(config, "retention.ms", cleanup.retention.ms);
+    has_changed |= store_limit(config, "retention.bytes", cleanup.retention.bytes);
+    return has_changed;
 }
 
 static struct topic_limits local_limits_of(const struct topic_config *config,

@@ -95,6 +95,19 @@ const char *topic_rules_own_default(const struct topic_config *own,
 /* Returns a value of cleanup.policy. */
 const char *topic_policy_text(bool compacts, bool expires);
 
+/* The configs that decide which records a topic loses by itself. */
+struct topic_cleanup {
+    struct topic_limits retention;
+    bool compacts; /* cleanup.policy has "compact" */
+    bool expires;  /* cleanup.policy has "delete" */
+};
+
+struct topic_cleanup topic_cleanup_of(const struct topic_config *config);
+/* Returns the cleanup that removes a record only if both of these do. */
+struct topic_cleanup topic_cleanup_common(struct topic_cleanup one, struct topic_cleanup other);
+/* Sets the configs whose values differ from the cleanup.  Returns false when there was none. */
+bool topic_cleanup_store(struct topic_cleanup cleanup, struct topic_config *config);
+
 /* Describes the first conflict of a set.  Returns NULL when the set is empty. */
 const char *topic_conflict_text(uint32_t conflicts);
 /* Returns the conflicts of a set in which a feature yields. */

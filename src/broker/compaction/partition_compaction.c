@@ -58,7 +58,6 @@ struct partition_compaction *compaction_of(const struct partition *partition)
     return partition_attached(partition, &compaction_feature);
 }
 
-/* Until the metadata is loaded, the topic may have become one that must not be compacted. */
 static bool may_compact(const struct partition *partition)
 {
     return partition->rules.compacts && partition_shows_log(partition) &&
@@ -230,10 +229,13 @@ static void due(struct io_timer *timer)
     struct partition_compactor *compactor = container_of(timer, struct partition_compactor, timer);
     require(compactor->partition == NULL);
     struct partition *partition = choose(compactor->shard);
-    if (partition != NULL) {
+    /* Without the lease, the topic may have become one that must not be compacted. */
+    if (partition != NULL && data_age_has_lease(compactor->shard)) {
         begin(compactor, partition);
     } else {
-        start_timer(compactor, (uint64_t)compactor->shard->config->compaction_check_ms * NS_PER_MS);
+        start_timer(compactor,
+                    data_age_check_pause_ns(compactor->shard,
+                                            compactor->shard->config->compaction_check_ms));
     }
 }
 
@@ -244,7 +246,7 @@ bool partition_compact_now(struct partition *partition)
     }
     struct broker_shard *shard = partition->shard;
     struct log *log = replica_group_log(partition->group);
-    if (shard->compactor->partition != NULL ||
+    if (shard->compactor->partition != NULL || !data_age_has_lease(shard) ||
         log_compaction_awaits_disk(log, applied_index(partition))) {
         return false;
     }

@@ -7,6 +7,7 @@ broker_sources += files(
   'controller_members.c',
   'controller_maintenance.c',
   'deleted_names.c',
+  'deletion_lease.c',
   'feature_levels.c',
   'first_admin.c',
   'first_metadata.c',

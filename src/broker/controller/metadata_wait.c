@@ -17,8 +17,6 @@
 #include "broker/state/broker_process.h"
 #include "wire/await_metadata.h"
 
-#define WAIT_NS 2000000000ull
-
 struct metadata_waits {
     struct broker_shard *shard;
     struct list waiting; /* struct metadata_wait */
@@ -141,7 +139,7 @@ void metadata_waits_take(struct metadata_waits *waits, const struct metadata_wai
     query->content = *message;
     query->condition.holds = is_applied;
     query->condition.done = applied;
-    delayed_operation_start(shard, &query->condition, io_now_ns(shard->loop) + WAIT_NS);
+    delayed_operation_start(shard, &query->condition, io_now_ns(shard->loop) + METADATA_WAIT_NS);
 }
 
 /* ---- Waiting ---- */
@@ -211,7 +209,7 @@ void metadata_wait_begin(struct broker_shard *shard, struct metadata_wait *wait)
     list_append(&waits->waiting, &wait->node);
     wait->condition.holds = have_applied;
     wait->condition.done = waited;
-    uint64_t deadline_ns = io_now_ns(shard->loop) + WAIT_NS;
+    uint64_t deadline_ns = io_now_ns(shard->loop) + METADATA_WAIT_NS;
     if (wait->deadline_ns != 0 && wait->deadline_ns < deadline_ns) {
         deadline_ns = wait->deadline_ns;
     }

@@ -18,6 +18,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define METADATA_WAIT_NS 2000000000ull
+
 struct metadata_waits;
 
 extern const struct shard_service metadata_wait_service;

@@ -30,9 +30,10 @@ void partition_drop_segments(struct partition *partition, int64_t now_ms)
     struct log *log = replica_group_log(partition->group);
     bool keeps_deleted = partition_first_kept_offset(partition) < log_start_offset(log) &&
                          !partition->shard->is_short_of_space;
-    /* Until the metadata has caught up with the moment of the start, the topic's configs may have
-     * changed.  So nothing is deleted before that. */
-    if (partition->rules.deletes_old && partition->shard->metadata_is_loaded && !keeps_deleted) {
+    /* A tiered replica drops only what the archive has, so outdated configs lose no record. */
+    bool knows_rules = partition_is_tiered(partition) ? partition->shard->metadata_is_loaded
+                                                      : data_age_has_lease(partition->shard);
+    if (partition->rules.deletes_old && knows_rules && !keeps_deleted) {
         struct log_retention retention = retention_on_disk(partition);
         if (log_apply_retention(log, &retention, now_ms)) {
             replica_log_changed(partition->group);
@@ -61,6 +62,9 @@ bool partition_retain_now(struct partition *partition)
     if (!partition_shows_log(partition)) {
         return true;
     }
+    if (!data_age_has_lease(partition->shard)) {
+        return false;
+    }
     const struct log *log = replica_group_log(partition->group);
     uint64_t last_index = log_last_index(log);
     int64_t now_ms = data_age_deletion_time_ms(partition->shard);
@@ -86,8 +90,9 @@ static void visit_partitions(struct broker_shard *shard)
 
 static uint64_t pause_ns(const struct broker_shard *shard)
 {
-    return shard->retention_position != 0 ? NEXT_TURN_NS
-                                          : (uint64_t)shard->config->retention_check_ms * 1000000u;
+    return shard->retention_position != 0
+               ? NEXT_TURN_NS
+               : data_age_check_pause_ns(shard, shard->config->retention_check_ms);
 }
 
 const struct shard_service retention_service = {

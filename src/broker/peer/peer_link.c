@@ -327,6 +327,16 @@ static void note_fitness(struct peer_link *link, const struct peer_ping_response
     }
 }
 
+static void note_lease_terms(struct peer_link *link, const struct peer_ping_response *response)
+{
+    struct peer_status *status = &link->status;
+    status->asked_ns = link->ping_sent_ns;
+    status->controller_index = response->controller_index;
+    status->has_cleanup = ping_version(link) >= 6;
+    status->cleanup = (struct topic_cleanup){
+        {response->retention_ms, response->retention_bytes}, response->compacts, response->expires};
+}
+
 static bool link_responded(struct peer_dial *dial, const uint8_t *frame, size_t length)
 {
     struct peer_link *link = link_of(dial);
@@ -346,6 +356,7 @@ static bool link_responded(struct peer_dial *dial, const uint8_t *frame, size_t 
     note_time(link, &response);
     note_round_trip(link, &response);
     note_fitness(link, &response);
+    note_lease_terms(link, &response);
     note_response(link);
     arena_free(&arena);
     link->ping_sent_ns = 0;

@@ -71,8 +71,12 @@ struct peer_status {
     struct uuid directory_id;    /* with is_attached */
     uint32_t sent_bytes_per_ms;  /* from the last response, as the next */
     uint32_t hot_trip_ms;
-    uint32_t reached_count; /* only on shard 0, as the next */
-    uint32_t *reached;      /* the brokers that answer this broker */
+    uint32_t reached_count;   /* only on shard 0, as the next */
+    uint32_t *reached;        /* the brokers that answer this broker */
+    uint64_t asked_ns;        /* when the last answered ping was sent; 0: none was */
+    int64_t controller_index; /* from the response to that ping; 0 from an older release */
+    bool has_cleanup;
+    struct topic_cleanup cleanup; /* the default of topics by the broker's config file */
 };
 
 extern const struct shard_service peer_link_service;

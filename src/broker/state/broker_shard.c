@@ -15,3 +15,11 @@ struct broker_shard *broker_shard_at(struct broker *broker, uint32_t position)
     require(position < broker->shard_count);
     return &broker->shard_states[position];
 }
+
+void broker_shard_own_metadata(struct broker_shard *state)
+{
+    const struct cluster_owner owner = {.broker_id = state->broker_id,
+                                        .defaults = state->topic_defaults,
+                                        .has_archive = *state->config->archive_url != '\0'};
+    cluster_set_owner(state->metadata, &owner);
+}

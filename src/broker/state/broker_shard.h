@@ -81,6 +81,10 @@ struct broker_shard {
     struct service_slot *services;
     struct age_clock age_clock;
     struct steady_clock steady_clock;
+    /* The terms on which this shard deletes by itself (controller/deletion_lease.h): */
+    uint64_t deletion_lease_ns;         /* monotonic time at which the lease ends */
+    int64_t age_limit_lead_ms;          /* of the latest time for ages; 0: no limit is known */
+    struct topic_config topic_defaults; /* of the config file, with the brokers' common cleanup */
     struct disk_space *disk_space;
     struct disk_probe *disk_probe;
     struct io_store_client *store;   /* NULL: no archive (archive_store.h) */
@@ -147,6 +151,9 @@ struct broker_shard {
 
 uint32_t broker_shard_count(const struct broker *broker);
 struct broker_shard *broker_shard_at(struct broker *broker, uint32_t position);
+
+/* Tells the shard's metadata the facts on which the rules of topics depend on this broker. */
+void broker_shard_own_metadata(struct broker_shard *state);
 
 static inline struct shared_limit *broker_memory_limit(const struct broker_shard *state,
                                                        enum memory_use use)

@@ -6,10 +6,27 @@
 
 #include "broker/state/broker_process.h"
 
+#define RETRY_MS 1000
+
 int64_t data_age_time_ms(struct broker_shard *shard)
 {
-    return age_clock_ms(&shard->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop)) +
-           shard->age_lead_ms;
+    uint64_t now_ns = io_now_ns(shard->loop);
+    int64_t own_ms = age_clock_ms(&shard->age_clock, io_wall_ms(shard->loop), now_ns);
+    int64_t limit_ms = (int64_t)(now_ns / AGE_CLOCK_NS_A_MS) + shard->age_limit_lead_ms;
+    bool is_outvoted = shard->age_limit_lead_ms != 0 && own_ms > limit_ms;
+    return (is_outvoted ? limit_ms : own_ms) + shard->age_lead_ms;
+}
+
+bool data_age_has_lease(const struct broker_shard *shard)
+{
+    return io_now_ns(shard->loop) < shard->deletion_lease_ns;
+}
+
+uint64_t data_age_check_pause_ns(const struct broker_shard *shard, uint32_t interval_ms)
+{
+    bool has_missed = shard->metadata_is_loaded && !data_age_has_lease(shard);
+    return (uint64_t)(has_missed && interval_ms > RETRY_MS ? RETRY_MS : interval_ms) *
+           AGE_CLOCK_NS_A_MS;
 }
 
 int64_t data_age_deletion_time_ms(struct broker_shard *shard)

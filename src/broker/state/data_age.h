@@ -12,7 +12,14 @@
 
 extern const struct shard_service data_age_service;
 
+/* Returns the time of the age clock, but at most a second more than the clocks of most brokers. */
 int64_t data_age_time_ms(struct broker_shard *shard);
+/* Returns true while the configs that this shard knows are proven to be those in force.  Retention
+ * and compaction must not remove records otherwise (controller/deletion_lease.h). */
+bool data_age_has_lease(const struct broker_shard *shard);
+/* Returns the pause after a check that recurs every interval_ms.  A check without the lease is
+ * repeated sooner: in a large cluster idle links ping so rarely that the lease has regular gaps. */
+uint64_t data_age_check_pause_ns(const struct broker_shard *shard, uint32_t interval_ms);
 /* Returns the time for deletions by age, or 0 so that none happens.  0 is for a broker with an
  * empty disk that has joined others and can only rely on its own wall clock. */
 int64_t data_age_deletion_time_ms(struct broker_shard *shard);

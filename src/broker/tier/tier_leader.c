@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/partition/partition_hold.h"
+#include "broker/state/data_age.h"
 #include "broker/tier/tier_state.h"
 #include "cluster/tiering.h"
 
@@ -194,7 +195,7 @@ void tier_leader_look(struct partition *partition, const struct log_retention *t
         pause_retention(leader, "an earlier leader knew newer configs of tiered topics");
     } else if (is_tiered && (partition->tier == NULL || !partition->rules.tier.is_enabled)) {
         reset_list(leader);
-    } else if (is_tiered && partition->rules.deletes_old) {
+    } else if (is_tiered && partition->rules.deletes_old && data_age_has_lease(partition->shard)) {
         uint64_t start_offset = (uint64_t)expired_end(partition, total, now_ms);
         if (start_offset > partition_log_start(partition)) {
             (void)replica_propose_start(partition->group, start_offset); /* or at the next look */

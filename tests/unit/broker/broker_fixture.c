@@ -67,6 +67,7 @@ void fixture_open(struct fixture *fixture)
     shard->replicas = (struct replica_manager *)fixture; /* not used by the fake group */
     shard->metadata = cluster_metadata_new();
     shard->metadata_is_loaded = true;
+    shard->deletion_lease_ns = UINT64_MAX;
     shard->broker_id = 1;
     map_init(&shard->partitions);
     map_init(&shard->stoppable_parts);

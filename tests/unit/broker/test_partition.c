@@ -147,6 +147,7 @@ static void world_open(struct world *world)
     shard_set_owner(shard->shard, shard);
     shard->metadata = cluster_metadata_new();
     shard->metadata_is_loaded = true;
+    shard->deletion_lease_ns = UINT64_MAX;
     shard->broker_id = 1;
     map_init(&shard->partitions);
     struct replica_manager_options options = {.shard = shard->shard,
@@ -540,7 +541,7 @@ static void the_space_of_deleted_records_is_given_back(void **state)
 }
 
 /* The topic's own retention may be longer than the configs known so far. */
-static void nothing_is_deleted_before_the_metadata_is_known(void **state)
+static void nothing_is_deleted_without_the_lease(void **state)
 {
     (void)state;
     struct world world;
@@ -548,7 +549,7 @@ static void nothing_is_deleted_before_the_metadata_is_known(void **state)
     assert_int_equal(start(&world), REPLICA_OK);
     produce_to_leader(&world, &first);
     produce_to_leader(&world, &second);
-    world.shard.metadata_is_loaded = false;
+    world.shard.deletion_lease_ns = 0;
     int64_t next_week_ms = io_wall_ms(world.shard.loop) + 8ll * 24 * 60 * 60 * 1000;
     uint64_t end_ns = io_clock_ns(world.shard.loop) + 300000000;
     while (io_clock_ns(world.shard.loop) < end_ns) {
@@ -557,7 +558,7 @@ static void nothing_is_deleted_before_the_metadata_is_known(void **state)
     }
     assert_int_equal(find_offset(&world, OFFSET_EARLIEST), 0);
 
-    world.shard.metadata_is_loaded = true;
+    world.shard.deletion_lease_ns = UINT64_MAX;
     apply_retention_until_records_go(&world, next_week_ms);
     assert_int_equal(find_offset(&world, OFFSET_EARLIEST), 5);
     assert_int_equal(stop(&world, false), REPLICA_OK);
@@ -808,7 +809,7 @@ int main(void)
         cmocka_unit_test(old_records_go_and_stay_gone),
         cmocka_unit_test(deleted_records_stay_deleted_and_take_no_offset),
         cmocka_unit_test(the_space_of_deleted_records_is_given_back),
-        cmocka_unit_test(nothing_is_deleted_before_the_metadata_is_known),
+        cmocka_unit_test(nothing_is_deleted_without_the_lease),
         cmocka_unit_test(a_deleted_partition_never_comes_back),
         cmocka_unit_test(a_stop_that_overtakes_the_start_wins),
         cmocka_unit_test(deletions_join_and_other_stops_come_again),

@@ -95,6 +95,11 @@ int64_t data_age_time_ms(struct broker_shard *shard)
     return 1;
 }
 
+bool data_age_has_lease(const struct broker_shard *shard)
+{
+    return shard->deletion_lease_ns > 0;
+}
+
 int64_t data_age_deletion_time_ms(struct broker_shard *shard)
 {
     return 1;
@@ -381,6 +386,7 @@ static int set_up(void **state)
                   .hooks = &hooks,
                   .metadata = fixture_cluster(1, NULL),
                   .metadata_is_loaded = true,
+                  .deletion_lease_ns = UINT64_MAX,
                   .store = (struct io_store_client *)&world},
         .partition = {.shard = &world.shard,
                       .spec = {.raft_group_id = 1001, .topic_id = fixture_id(1)},

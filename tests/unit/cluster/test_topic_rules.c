@@ -286,6 +286,26 @@ static void only_a_new_topic_becomes_a_delay_topic(void **state)
     cluster_metadata_free(metadata);
 }
 
+static void a_common_cleanup_removes_only_what_both_remove(void **state)
+{
+    (void)state;
+    struct topic_config config = {0};
+    const struct topic_cleanup own = topic_cleanup_of(&config);
+    assert_false(topic_cleanup_store(own, &config));
+    assert_int_equal(config.count, 0);
+
+    const struct topic_cleanup shorter = {{5, 5}, true, true};
+    assert_false(topic_cleanup_store(topic_cleanup_common(own, shorter), &config));
+    assert_false(topic_cleanup_store(topic_cleanup_common(shorter, own), &config));
+
+    const struct topic_cleanup table = {{-1, 5}, true, false};
+    assert_true(topic_cleanup_store(topic_cleanup_common(own, table), &config));
+    assert_int_equal(topic_config_number(&config, "retention.ms"), -1);
+    assert_int_equal(topic_config_number(&config, "retention.bytes"), -1);
+    assert_string_equal(topic_config_text(&config, "cleanup.policy"), "");
+    topic_config_clear(&config);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -296,6 +316,7 @@ int main(void)
         cmocka_unit_test(the_rules_follow_every_source_of_a_value),
         cmocka_unit_test(a_delay_topic_has_the_limits_of_its_whole_chain),
         cmocka_unit_test(only_a_new_topic_becomes_a_delay_topic),
+        cmocka_unit_test(a_common_cleanup_removes_only_what_both_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

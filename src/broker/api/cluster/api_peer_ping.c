@@ -8,6 +8,7 @@
 #include "broker/api/api.h"
 #include "broker/connection/connection.h"
 #include "broker/connection/peer_shard.h"
+#include "broker/controller/deletion_lease.h"
 #include "broker/disk/disk_probe.h"
 #include "broker/peer/generation_keeper.h"
 #include "broker/peer/live_brokers.h"
@@ -76,5 +77,11 @@ void api_peer_ping(struct request *request, struct peer_ping_request *body)
     }
     response.sent_bytes_per_ms = peer_mesh_sent_bytes_per_ms(request->shard->broker);
     response.hot_trip_ms = request->shard->broker->hot_trip_ms;
+    response.controller_index = deletion_lease_controller_index(request->shard);
+    const struct topic_cleanup cleanup = topic_cleanup_of(&request->shard->config->topic_defaults);
+    response.retention_ms = cleanup.retention.ms;
+    response.retention_bytes = cleanup.retention.bytes;
+    response.compacts = cleanup.compacts;
+    response.expires = cleanup.expires;
     peer_ping_respond(request, &response);
 }
