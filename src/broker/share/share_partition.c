@@ -17,8 +17,6 @@
 
 /* A response may carry about this much of other records between two that it delivers again. */
 #define GAP_BYTES_MAX (256 << 10)
-/* Beyond this the search by time gives the first offset of the batch. */
-#define UNPACK_BYTES_MAX (16u << 20)
 
 /* Limit for all share-partitions of a shard. */
 #define SHARD_DEFERRED_MAX 2000000
@@ -225,7 +223,7 @@ static void place(struct share_partition *share)
         share->read_count++;
         share->find.timestamp_ms = timestamp_ms > 0 ? timestamp_ms : 0;
         share->find.limit_offset = (uint64_t)share_partition_visible_end(share);
-        share->find.budget_bytes = UNPACK_BYTES_MAX;
+        share->find.budget_bytes = TIME_SEARCH_BUDGET_BYTES_MAX;
         share->find.done = time_found;
         time_search_start(share->partition, &share->find);
     }
