@@ -6,8 +6,10 @@ import time
 import pytest
 from cluster import wait_for
 from disk import preloading
-from messages import Client, batch
+from messages import Client, batch, batches
 from operating import create_on, write
+from transactional import Brokers
+from watched import commit, coordinator_of
 
 KEYS = {"tls": False, "retention_check_ms": 100}
 RETENTION_MS = 4000
@@ -65,6 +67,23 @@ def test_a_clock_that_stays_ahead_is_outvoted(make_cluster, tmp_path):
     fill(cluster, "kept")
     await_retention(cluster, wrong, "probe")
     assert start_offset(cluster, "kept", wrong) == 0
+
+
+def test_a_clock_that_is_behind_makes_no_new_data_look_old(make_cluster, tmp_path):
+    cluster = make_cluster(offsets_topic_partitions=1, **KEYS)
+    for number, broker in cluster.brokers.items():
+        (tmp_path / f"clocks{number}").write_bytes(bytes(16))
+        broker.environment.update(preloading("fault_clock"), FAULT_CLOCK_FILE=str(tmp_path / f"clocks{number}"))
+    wrong = coordinator_of(cluster.start(), "readers")
+    create_on(cluster, "stamped", [wrong.number], configs={"message.timestamp.type": "LogAppendTime"})
+    await_retention(cluster, wrong, "probe")
+    with (tmp_path / f"clocks{wrong.number}").open("r+b") as file:
+        file.write(struct.pack("qq", -365 * 86400, 0))
+    write(cluster, "stamped")
+    commit(cluster, "readers", "stamped", 1)
+    for topic in "stamped", "__consumer_offsets":
+        *_, timestamp_ms = batches(Brokers.of(cluster).fetch(topic)["records"])[-1]
+        assert abs(timestamp_ms / 1000 - time.time()) < 3600
 
 
 @pytest.mark.parametrize("keeps", ["retention.bytes=-1", "cleanup.policy=compact"])

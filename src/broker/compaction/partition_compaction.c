@@ -209,7 +209,7 @@ static void begin(struct partition_compactor *compactor, struct partition *parti
         .rules = rules_of(partition),
         .applied_index = applied_index(partition),
         .now_ms = now_ms,
-        .clock_lag_ms = io_wall_ms(shard->loop) - now_ms,
+        .clock_lag_ms = data_age_stamp_ms(shard) - now_ms,
         .tombstone_offset = is_hosting ? floor : partition->tombstone_floor,
         .marker_offset = floor,
         .memory_bytes = reserve_memory(compactor),

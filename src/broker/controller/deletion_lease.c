@@ -11,12 +11,11 @@
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
 
-#define CLOCK_TOLERANCE_MS 1000 /* covers the round trip with which the other clocks are read */
 #define FIRST_LEASE_PAUSE_NS 50000000ull
 
 struct lease {
     uint64_t end_ns;
-    int64_t age_limit_lead_ms;
+    int64_t majority_lead_ms;
     struct topic_cleanup cleanup;
 };
 
@@ -95,7 +94,7 @@ static void take_lease(struct broker_shard *shard, const void *data)
         shard->hooks->metadata_changed(
             shard, &(struct cluster_change){.kind = CLUSTER_CHANGE_BROKER_CONFIG});
     }
-    shard->age_limit_lead_ms = lease->age_limit_lead_ms;
+    shard->majority_lead_ms = lease->majority_lead_ms;
     if (lease->end_ns > shard->deletion_lease_ns) {
         shard->deletion_lease_ns = lease->end_ns;
     }
@@ -112,7 +111,7 @@ static void renew(struct broker_shard *shard)
     int64_t monotonic_ms = (int64_t)(io_now_ns(shard->loop) / AGE_CLOCK_NS_A_MS);
     const struct lease lease = {
         .end_ns = begin_ns > 0 ? begin_ns + METADATA_WAIT_NS : 0,
-        .age_limit_lead_ms = time.earliest_ms + CLOCK_TOLERANCE_MS - monotonic_ms,
+        .majority_lead_ms = time.earliest_ms - monotonic_ms,
         .cleanup = common_cleanup(shard),
     };
     take_lease(shard, &lease);

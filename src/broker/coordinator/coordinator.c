@@ -10,6 +10,7 @@
 #include "broker/coordinator/state_machine.h"
 #include "broker/partition/partition_state.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/data_age.h"
 
 struct coordinator {
     struct broker_shard *shard;
@@ -45,7 +46,7 @@ static void set_timer(struct coordinator *coordinator, int64_t due_ms)
 void *coordinator_enter(struct coordinator *coordinator)
 {
     return coordinator->machine->enter(coordinator->state, now_ms(coordinator),
-                                       io_wall_ms(coordinator->shard->loop));
+                                       data_age_stamp_ms(coordinator->shard));
 }
 
 /* Returns the state, set to the time of this turn. */

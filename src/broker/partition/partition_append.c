@@ -39,6 +39,7 @@
 #include "broker/partition/replica_error.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/data_age.h"
 #include "log/compaction/compaction.h"
 
 /* Time after an election or a start in which a gap is attributed to a refused batch that the client
@@ -314,7 +315,7 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
     }
     if (partition->rules.log_append_time &&
         item->append_time_ms < 0) { /* or a feature has stamped */
-        item->append_time_ms = io_wall_ms(shard->loop);
+        item->append_time_ms = data_age_stamp_ms(shard);
         wire_batch_set_append_time(item->data, batch->total_bytes, item->append_time_ms);
         (void)wire_batch_read(batch, item->data, batch->total_bytes);
     }

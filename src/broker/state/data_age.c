@@ -7,14 +7,28 @@
 #include "broker/state/broker_process.h"
 
 #define RETRY_MS 1000
+#define CLOCK_TOLERANCE_MS 1000 /* covers the round trip with which the other clocks are read */
+
+/* Returns the time of most brokers' clocks, or own_ms while that is unknown. */
+static int64_t majority_time_ms(const struct broker_shard *shard, int64_t own_ms)
+{
+    int64_t monotonic_ms = (int64_t)(io_now_ns(shard->loop) / AGE_CLOCK_NS_A_MS);
+    return shard->majority_lead_ms != 0 ? monotonic_ms + shard->majority_lead_ms : own_ms;
+}
 
 int64_t data_age_time_ms(struct broker_shard *shard)
 {
-    uint64_t now_ns = io_now_ns(shard->loop);
-    int64_t own_ms = age_clock_ms(&shard->age_clock, io_wall_ms(shard->loop), now_ns);
-    int64_t limit_ms = (int64_t)(now_ns / AGE_CLOCK_NS_A_MS) + shard->age_limit_lead_ms;
-    bool is_outvoted = shard->age_limit_lead_ms != 0 && own_ms > limit_ms;
-    return (is_outvoted ? limit_ms : own_ms) + shard->age_lead_ms;
+    int64_t own_ms =
+        age_clock_ms(&shard->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop));
+    int64_t limit_ms = majority_time_ms(shard, own_ms) + CLOCK_TOLERANCE_MS;
+    return (own_ms < limit_ms ? own_ms : limit_ms) + shard->age_lead_ms;
+}
+
+int64_t data_age_stamp_ms(const struct broker_shard *shard)
+{
+    int64_t wall_ms = io_wall_ms(shard->loop);
+    int64_t limit_ms = majority_time_ms(shard, wall_ms) - CLOCK_TOLERANCE_MS;
+    return wall_ms > limit_ms ? wall_ms : limit_ms;
 }
 
 bool data_age_has_lease(const struct broker_shard *shard)
