@@ -37,7 +37,7 @@ struct salvage {
     struct salvaged_batch *batches;
     size_t count;
     size_t capacity;
-    bool has_gap; /* damage has ended a segment before the next one begins */
+    bool has_gap;
 };
 
 /* ---- Reading ---- */
@@ -47,8 +47,17 @@ static int64_t base_offset_of(const char *path)
     return strtoll(path + strlen(path) - SEGMENT_NAME_BYTES, NULL, 10);
 }
 
-/* Notes the batches of a segment, and returns the offset behind the last one.  The walk ends at the
- * first bytes that do not continue the log: a recycled file has old batches behind its own.
+static void report_gap(struct salvage *salvage, int64_t first_offset, int64_t end_offset)
+{
+    if (first_offset < end_offset && end_offset > salvage->from_offset) {
+        salvage->has_gap = true;
+        tool_fail("the offsets %lld to %lld are damaged or missing", (long long)first_offset,
+                  (long long)end_offset - 1);
+    }
+}
+
+/* Notes the batches of a segment, and returns the offset behind the last one.  Behind damage it
+ * looks for the next whole batch.  A recycled file ends with old batches, which have lower offsets.
  * Returns -1 after a message. */
 static int64_t read_segment(struct salvage *salvage, const char *path)
 {
@@ -64,18 +73,29 @@ static int64_t read_segment(struct salvage *salvage, const char *path)
     }
     close(descriptor);
     int64_t offset = base_offset_of(path);
-    struct wire_batch head;
-    for (size_t at = 0;
-         at < length && wire_batch_read(&head, data + at, length - at) &&
-         head.base_offset == offset && head.last_offset_delta >= 0 && wire_batch_crc_matches(&head);
-         at += head.total_bytes) {
-        offset += (int64_t)head.last_offset_delta + 1;
+    int64_t begun_end = offset; /* behind the last batch that has at least a fitting header */
+    for (size_t at = 0; at < length;) {
+        struct wire_batch head;
+        bool fits = wire_batch_read(&head, data + at, length - at) && head.base_offset >= offset &&
+                    head.base_offset - offset <= INT32_MAX && head.last_offset_delta >= 0;
+        if (fits && head.base_offset == offset) {
+            begun_end = offset + head.last_offset_delta + 1;
+        }
+        if (!fits || !wire_batch_crc_matches(&head)) {
+            at++;
+            continue;
+        }
+        report_gap(salvage, offset, head.base_offset);
+        at += head.total_bytes;
+        offset = head.base_offset + head.last_offset_delta + 1;
+        begun_end = offset;
         if (offset > salvage->from_offset) {
             array_reserve(salvage->batches, salvage->capacity, salvage->count + 1);
             salvage->batches[salvage->count++] = (struct salvaged_batch){.head = head};
         }
     }
-    return offset;
+    report_gap(salvage, offset, begun_end);
+    return begun_end;
 }
 
 /* Returns false after a message. */
@@ -90,10 +110,8 @@ static bool read_segments(struct salvage *salvage, const glob_t *segments)
         if (end_offset < 0) {
             return false;
         }
-        if (!is_last && end_offset < next_offset) {
-            salvage->has_gap = true;
-            tool_fail("the offsets %lld to %lld are damaged or missing", (long long)end_offset,
-                      (long long)next_offset - 1);
+        if (!is_last) {
+            report_gap(salvage, end_offset, next_offset);
         }
     }
     return true;
@@ -183,9 +201,15 @@ static int run_salvage(const struct tool_options *options)
     const char *named_offset = strstr(strrchr(directory, '/'), OFFSET_IN_NAME);
     struct salvage salvage = {
         .from_offset =
-            named_offset != NULL ? strtoll(named_offset + strlen(OFFSET_IN_NAME), NULL, 10) : 0};
+            named_offset != NULL ? strtoll(named_offset + strlen(OFFSET_IN_NAME), NULL, 10) : -1};
     if (!tool_take_number(options, "--from", 0, INT64_MAX, &salvage.from_offset)) {
         return TOOL_USAGE;
+    }
+    if (salvage.from_offset < 0) {
+        return tool_usage(
+            "the name of the directory has no offset, so the partition may still have "
+            "some of these records: look at them with --from 0, and give --from the "
+            "first one that it lacks");
     }
     glob_t segments;
     int status = TOOL_FAILED;
