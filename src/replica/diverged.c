@@ -25,15 +25,16 @@ void replica_group_report_divergence(struct replica_group *group, uint64_t offse
         return;
     }
     group->divergence = (struct replica_divergence){.is_found = true, .offset = offset};
-    trace_error("group %" PRIu64 ": this broker may have the last copy of acknowledged records, "
-                "from offset %" PRIu64 " on; the replica is kept aside",
-                group->id, offset);
+    trace_error("group %" PRIu64 ": this broker may have the last copy of acknowledged records; "
+                "the replica is kept aside",
+                group->id);
     replica_group_fail(group, REPLICA_DAMAGED, reason);
 }
 
-bool replica_group_has_diverged(const struct replica_group *group)
+bool replica_group_has_diverged(struct replica_manager *manager, uint64_t raft_group_id)
 {
-    return group->divergence.is_found;
+    const struct replica_group *group = map_get(&manager->groups, raft_group_id);
+    return group != NULL && group->divergence.is_found;
 }
 
 void replica_diverged_free_path(const char *data_directory, uint64_t raft_group_id, uint64_t offset,
@@ -42,8 +43,10 @@ void replica_diverged_free_path(const char *data_directory, uint64_t raft_group_
     uint32_t number = 0;
     do {
         char suffix[64];
-        snprintf(suffix, sizeof suffix, REPLICA_DIVERGED_SUFFIX "%" PRIu32 "-at-%" PRIu64, ++number,
-                 offset);
+        int length = snprintf(suffix, sizeof suffix, REPLICA_DIVERGED_SUFFIX "%" PRIu32, ++number);
+        if (offset != REPLICA_OFFSET_UNKNOWN) {
+            snprintf(suffix + length, sizeof suffix - (size_t)length, "-at-%" PRIu64, offset);
+        }
         replica_group_path(data_directory, raft_group_id, suffix, path);
     } while (io_path_exists(path));
 }

@@ -6,9 +6,9 @@
  * Example: broker 2 returns from a snapshot of its disk and elects a leader with the lagging broker
  * 3, while broker 1 is down.  Broker 1 then has the last copy of some acknowledged records, and the
  * new leader tells it to cut them.  The replica stops instead (replica_group_report_divergence()),
- * and is replaced like a damaged one (quarantine.c).  Its directory becomes
+ * and an empty one takes its place (quarantine.c).  Its directory becomes
  *
- *     groups/<id>.diverged-<n>-at-<first offset that differs>
+ *     groups/<id>.diverged-<n>-at-<first offset that differs, if that is known>
  *
  * No broker ever deletes such a directory.  The alarm lasts until an operator has removed it.
  *

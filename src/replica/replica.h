@@ -197,7 +197,8 @@ void replica_group_report_damage(struct replica_group *group, const char *reason
  * replica counts as damaged, and its quarantine raises a lasting alarm (diverged.h). */
 void replica_group_report_divergence(struct replica_group *group, uint64_t offset,
                                      const char *reason);
-bool replica_group_has_diverged(const struct replica_group *group);
+#define REPLICA_OFFSET_UNKNOWN UINT64_MAX
+bool replica_group_has_diverged(struct replica_manager *manager, uint64_t raft_group_id);
 /* Stops a damaged replica, moves its directory to groups/<id>.damaged-<n>, and puts an empty
  * replica that must join in its place.  The owner then starts that one.  Call this only when the
  * group's committed membership no longer has this replica: until then its copy may be the one that

@@ -174,7 +174,7 @@ void replica_install_chunk(struct replica_group *group, uint32_t from,
     }
     if (raft_contradicts_commit(group->raft, chunk->place.log_index, chunk->place.log_term)) {
         /* The leader has dropped the entries that would show where the two logs part. */
-        replica_group_report_divergence(group, log_start_offset(group->log),
+        replica_group_report_divergence(group, REPLICA_OFFSET_UNKNOWN,
                                         "the leader's snapshot lacks entries that were committed");
         return;
     }

@@ -5,8 +5,9 @@ import signal
 
 import pytest
 
-from cluster import wait_for
+from cluster import PATIENCE_SECONDS, wait_for
 from share_consumer import create_topic
+from test_accidents import copy_before_witness
 from test_health_of_configs import problems
 from test_lost_brokers import recover
 from transactional import Brokers, Producer, succeed
@@ -59,6 +60,13 @@ def test_a_replica_keeps_committed_records_that_its_leader_lacks(make_cluster):
     cluster.tool("produce", "orders", "--partition", 0, "-i", "json", stdin=salvaged)
     assert cluster.tool("consume", "orders", "--exit").stdout.split() == ["first", "second", "later", *PRECIOUS]
 
+    damaged = shutil.copytree(kept, cluster.directory / "damaged")
+    (segment,) = damaged.glob("*.log")
+    assert cluster.tool("salvage", damaged, check=False).returncode == 2
+    segment.write_bytes(segment.read_bytes().replace(b"second", b"secant"))
+    result = cluster.tool("salvage", damaged, "--from", 0, check=False)
+    assert (result.returncode, values_of(result.stdout)) == (1, ["first", *PRECIOUS]) and "offsets 1 to 1 " in result.stderr
+
     first.kill()
     first.start()
     wait_for(first.is_ready, "broker 1 is ready")
@@ -67,6 +75,39 @@ def test_a_replica_keeps_committed_records_that_its_leader_lacks(make_cluster):
     for directory in first.directory.glob("groups/*.diverged-*"):
         shutil.rmtree(directory)
     wait_for(lambda: first.metric("flotilla_diverged_directories") == 0, "the alarm ends")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("changes_metadata", [False, True])
+def test_a_partition_comes_back_when_the_last_copy_has_ended_the_older_one(make_cluster, changes_metadata):
+    cluster = make_cluster(tls=False, shards=1).start()
+    first, second, third = cluster.brokers.values()
+    cluster.tool("produce", "orders", "-v", "first")
+    wait_for(lambda: cluster.replicas_agree("orders"), "equal replicas")
+    assert third.stop() == 0
+    copy = copy_before_witness(second, first)
+    cluster.tool("produce", "orders", stdin="\n".join(PRECIOUS) + "\n")
+    if changes_metadata:
+        cluster.tool("topic", "configure", "orders", "retention.ms=-1")
+    wait_for(lambda: cluster.replicas_agree("orders"), "the commit on both brokers")
+    assert first.stop() == 0
+    second.kill()
+    put_back(copy, second)
+    second.start()
+    third.start()
+    cluster.wait_until_ready()
+    cluster.tool("produce", "orders", "-v", "later")
+    first.start()
+    assert second.process.wait(PATIENCE_SECONDS) == 3
+    wait_for(lambda: first.metric("flotilla_diverged_directories") > 0, "the alarm")
+
+    (second.directory / "meta").unlink()
+    second.start()
+    wait_for(lambda: recover(cluster, 3, "", "--newest-copy", "--yes", check=False).returncode == 0, "the recovery")
+    (kept,) = wait_for(lambda: list(first.directory.glob("groups/1001.diverged-*")), "the replica is kept aside")
+    cluster.tool("produce", "orders", "--partition", 0, "-i", "json", stdin=cluster.tool("salvage", kept).stdout)
+    assert cluster.tool("consume", "orders", "--exit").stdout.split() == ["first", "later", *PRECIOUS]
+    cluster.wait_until_ready()
 
 
 @pytest.mark.slow

@@ -217,7 +217,7 @@ static bool is_dead(const struct broker_shard *shard, const struct replica_group
     uint64_t raft_group_id = replica_group_id(group);
     uint32_t placement = replica_group_placement(group);
     *dead = (struct dead_replica){raft_group_id, REPLICA_PLACEMENT_NONE,
-                                  replica_group_has_diverged(group)};
+                                  replica_group_has_diverged(shard->replicas, raft_group_id)};
     if (raft_group_id < CLUSTER_FIRST_PARTITION_GROUP_ID ||
         raft_group_id >= cluster_next_group_id(shard->metadata)) {
         return false;

@@ -62,12 +62,76 @@ static struct buf *withdrawal(uint64_t raft_group_id, int64_t ask, bool is_out)
     return peer_request_frame_take(&writer);
 }
 
-/* ---- The broker of the damaged replica ---- */
-
 static void forget(struct repairs *repairs, uint64_t raft_group_id)
 {
     memory_free(map_take(&repairs->by_group, raft_group_id));
 }
+
+/* ---- Quarantine ---- */
+
+static void finish(struct repair *repair, enum replica_result result)
+{
+    struct repairs *repairs = repair->repairs;
+    ensure(repairs->moving > 0);
+    repairs->moving--;
+    if (result != REPLICA_OK && !repairs->is_stopping) {
+        trace_warn("group %" PRIu64 ": its damaged replica was not replaced: %s",
+                   repair->raft_group_id, replica_result_text(result));
+    }
+    forget(repairs, repair->raft_group_id);
+}
+
+static void partition_started(void *context, enum replica_result result)
+{
+    struct repair *repair = context;
+    struct reconciler *reconciler = repair->repairs->shard->reconciler;
+    finish(repair, result);
+    reconciler_wake(reconciler);
+}
+
+/* Starts the empty replica in any case.  The reconciler removes it when the partition has left this
+ * broker meanwhile. */
+static void partition_moved(void *context, enum replica_result result)
+{
+    struct repair *repair = context;
+    if (result != REPLICA_OK) {
+        partition_started(repair, result);
+        return;
+    }
+    repair->spec.join = true;
+    partition_start(repair->repairs->shard, &repair->spec, partition_started, repair);
+}
+
+static void controller_moved(void *context, enum replica_result result)
+{
+    struct repair *repair = context;
+    const struct repairs *repairs = repair->repairs;
+    finish(repair, result);
+    if (!repairs->is_stopping) {
+        controller_start_again(repairs->shard);
+    }
+}
+
+static void replace(struct repair *repair)
+{
+    struct repairs *repairs = repair->repairs;
+    if (repair->is_moving || repairs->is_stopping ||
+        !replica_group_may_be_quarantined(repairs->shard->replicas, repair->raft_group_id)) {
+        return;
+    }
+    trace_warn("group %" PRIu64 ": replacing the damaged replica here: the other replicas fill an "
+               "empty one",
+               repair->raft_group_id);
+    repair->is_moving = true;
+    repairs->moving++;
+    if (is_controller(repair)) {
+        controller_quarantine(repairs->shard, controller_moved, repair);
+    } else {
+        partition_quarantine(repairs->shard, &repair->spec, partition_moved, repair);
+    }
+}
+
+/* ---- The broker of the damaged replica ---- */
 
 /* Returns the repair of the group's replica here, or NULL when this replica is not damaged. */
 static struct repair *find_repair(struct repairs *repairs, uint64_t raft_group_id)
@@ -146,6 +210,10 @@ static bool attend(struct repair *repair)
     if (repair->is_moving) {
         return false;
     }
+    if (replica_group_has_diverged(repair->repairs->shard->replicas, repair->raft_group_id)) {
+        replace(repair);
+        return false;
+    }
     bool gave_up_leadership = give_up_leadership(repair);
     if (replica_group_may_be_quarantined(repair->repairs->shard->replicas, repair->raft_group_id)) {
         request_removal(repair);
@@ -182,71 +250,6 @@ bool repairs_gave_up_leadership(struct repairs *repairs)
     bool gave_up_leadership = repairs->gave_up_leadership;
     repairs->gave_up_leadership = false;
     return gave_up_leadership;
-}
-
-/* ---- Quarantine ---- */
-
-static void finish(struct repair *repair, enum replica_result result)
-{
-    struct repairs *repairs = repair->repairs;
-    ensure(repairs->moving > 0);
-    repairs->moving--;
-    if (result != REPLICA_OK && !repairs->is_stopping) {
-        trace_warn("group %" PRIu64 ": its damaged replica was not replaced: %s",
-                   repair->raft_group_id, replica_result_text(result));
-    }
-    forget(repairs, repair->raft_group_id);
-}
-
-static void partition_started(void *context, enum replica_result result)
-{
-    struct repair *repair = context;
-    struct reconciler *reconciler = repair->repairs->shard->reconciler;
-    finish(repair, result);
-    reconciler_wake(reconciler);
-}
-
-/* Starts the empty replica in any case.  The reconciler removes it when the partition has left this
- * broker meanwhile. */
-static void partition_moved(void *context, enum replica_result result)
-{
-    struct repair *repair = context;
-    if (result != REPLICA_OK) {
-        partition_started(repair, result);
-        return;
-    }
-    repair->spec.join = true;
-    partition_start(repair->repairs->shard, &repair->spec, partition_started, repair);
-}
-
-static void controller_moved(void *context, enum replica_result result)
-{
-    struct repair *repair = context;
-    const struct repairs *repairs = repair->repairs;
-    finish(repair, result);
-    if (!repairs->is_stopping) {
-        controller_start_again(repairs->shard);
-    }
-}
-
-static void replace(struct repairs *repairs, const struct repair_message *message)
-{
-    struct repair *repair = map_get(&repairs->by_group, message->raft_group_id);
-    if (repair == NULL || repair->number != message->number || repair->is_moving ||
-        repairs->is_stopping ||
-        !replica_group_may_be_quarantined(repairs->shard->replicas, message->raft_group_id)) {
-        return;
-    }
-    trace_warn("group %" PRIu64 ": replacing the damaged replica here: the other replicas fill an "
-               "empty one",
-               message->raft_group_id);
-    repair->is_moving = true;
-    repairs->moving++;
-    if (is_controller(repair)) {
-        controller_quarantine(repairs->shard, controller_moved, repair);
-    } else {
-        partition_quarantine(repairs->shard, &repair->spec, partition_moved, repair);
-    }
 }
 
 /* ---- The leader of the group ---- */
@@ -335,10 +338,11 @@ static void withdraw(struct repairs *repairs, const struct repair_message *messa
 
 void repairs_take(struct repairs *repairs, const struct repair_message *message)
 {
-    if (message->is_out) {
-        replace(repairs, message);
-    } else {
+    struct repair *repair = map_get(&repairs->by_group, message->raft_group_id);
+    if (!message->is_out) {
         withdraw(repairs, message);
+    } else if (repair != NULL && repair->number == message->number) {
+        replace(repair);
     }
 }
 

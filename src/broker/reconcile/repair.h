@@ -14,6 +14,9 @@
  * have a majority that responds.  So a group replaces one replica at a time, and never its only
  * one. Otherwise the damaged replica stays as it is, and its broker asks again.
  *
+ * A diverged replica (replica/diverged.h) is moved aside at once.  Its group has no use for its
+ * log, and often has no majority to remove it.  The empty replica then takes part in a recovery.
+ *
  * Locality: the shard of the group.
  */
 #ifndef BROKER_RECONCILE_REPAIR_H
