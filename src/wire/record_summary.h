@@ -17,9 +17,9 @@
 
 struct wire_record_summary {
     int32_t record_count;
+    bool has_null_key;
     int64_t earliest_ms; /* of the records that have a timestamp; INT64_MAX: none has */
     int64_t latest_ms;   /* of all records */
-    bool has_null_key;
     /* Both count only what wire_batch_summarize() has read. */
     size_t largest_record_bytes;
     size_t unpacked_bytes;

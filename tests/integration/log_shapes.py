@@ -254,9 +254,10 @@ def gigabytes_batch():
 
 
 def gigabytes(log):
-    """The log starts at the last record of a batch that no client could unpack in its memory."""
-    log.create()
-    succeed(mirrored.try_produce(log.brokers, log.name, gigabytes_batch())["error_code"])
+    """The log starts at the last record of a batch that no client could unpack in its memory.  Only a mirror can append it."""
+    mirrored.create(log.brokers, log.name, KEPT)
+    mirrored.append(log.brokers, log.name, gigabytes_batch())
+    mirrored.promote(log.brokers, log.name)
     log.end = DENSE_RECORDS
     log.note(b"k", [b"last"], "committed")
     log.trim(DENSE_RECORDS)

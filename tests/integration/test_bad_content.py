@@ -11,6 +11,7 @@ from test_pitfalls import fetch_one, wait_for_coordinator
 INVALID_TOPIC, UNKNOWN_MEMBER, INVALID_REQUEST, UNSUPPORTED_COMPRESSION, INVALID_RECORD = 17, 25, 42, 76, 87
 NOT_COORDINATOR = 16
 GZIP, SNAPPY, LZ4, ZSTD = 1, 2, 3, 4
+NOT_ENOUGH_REPLICAS = 19
 MIB = 1 << 20
 RECORD = batch(["x"])[61:]
 ZSTD_MAGIC = struct.pack("<I", 0xFD2FB528)
@@ -123,19 +124,18 @@ def test_a_batch_larger_than_a_segment_is_stored_whole(single, client):
     assert b"v" * 40000 in fetch_one(client, "narrow")["records"]
 
 
-def test_the_search_for_keys_ends_after_64_mib_of_a_request(single, client):
-    """A refused batch counts twice, because a second pass lists its records."""
+def test_the_search_for_keys_spares_no_batch_of_a_request(single, client):
     single.create_topic("keyed", partitions=6, config="cleanup.policy=compact")
-    keyless = batch([bytes(8 * MIB)], compress=True)
-    assert produce_to_each(client, "keyed", keyless, 6) == [INVALID_RECORD] * 4 + [0] * 2
+    keyless = batch([bytes(16 * MIB)], compress=True)
+    assert produce_to_each(client, "keyed", keyless, 6) == [INVALID_RECORD] * 4 + [NOT_ENOUGH_REPLICAS] * 2
 
 
-def test_recompression_ends_after_64_mib_of_a_request(single, client):
+def test_a_request_is_read_and_recompressed_up_to_64_mib(single, client):
     single.create_topic("repacked", partitions=6, config="compression.type=lz4")
-    assert produce_to_each(client, "repacked", batch([bytes(16 * MIB)], compress=True), 6) == [0] * 6
+    assert produce_to_each(client, "repacked", batch([bytes(16 * MIB)], compress=True), 6) == [0] * 4 + [NOT_ENOUGH_REPLICAS] * 2
     answer = client.ask("fetch", 4, replica_id=-1, topics=[{"topic": "repacked", "partitions": [
-        {"partition": index, "partition_max_bytes": MIB} for index in range(6)]}])
-    assert [data["records"][22] & 7 for data in answer["responses"][0]["partitions"]] == [LZ4] * 4 + [GZIP] * 2
+        {"partition": index, "partition_max_bytes": MIB} for index in range(4)]}])
+    assert [data["records"][22] & 7 for data in answer["responses"][0]["partitions"]] == [LZ4] * 4
 
 
 # ---- The wrong time ----

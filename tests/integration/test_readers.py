@@ -14,7 +14,7 @@ KEYS = {"size": 1, "tls": False, "retention_check_ms": 100, "compaction_check_ms
 
 # The commands that read no records of a user's topic. bench reads only a topic of its own.
 OTHER_COMMANDS = {
-    "": "produce top bench cert completion manual",
+    "": "produce salvage top bench cert completion manual",
     "topic": "create list describe configure add-partitions delete reassign elect",
     "group": "list describe delete-offsets delete",
     "queue": "list describe configure delete",

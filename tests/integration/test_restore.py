@@ -100,7 +100,7 @@ def test_every_kind_of_stored_content_comes_back(make_cluster, tmp_path):
     new = make_cluster(**keys).start()
     restore(new, tmp_path / "archive")
     stored_content.check_content(new.kill_and_restart())
-    assert [len(stored_content.replicas(new, topic)[0]) for topic in ("moved", "codecs")] == [2, 3]
+    assert [len(stored_content.replicas(new, topic)[0]) for topic in ("moved", "codecs")] == [3, 3]
 
 
 @pytest.mark.parametrize("way", ["restore", "mirror"])

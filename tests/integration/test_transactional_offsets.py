@@ -130,7 +130,9 @@ def test_offsets_outlive_compaction_kills_snapshots_and_a_new_disk(make_cluster)
     cluster.wait_until_ready()
     for topic in (OFFSETS_TOPIC, "__transaction_state"):
         wait_until_settled(cluster, [1, 2, 3], topic)
-        reassign(cluster, [3], topic)
+        reassign(cluster, [3, 1, 2], topic)
+        wait_for(lambda topic=topic: cluster.tool("topic", "elect", topic, check=False) and cluster.leader_of(topic).number == 3,
+                 "the new disk leads")
     assert [brokers.group_offset(group, "work") for group in ("old", "open")] == [1, None]
     kept.commit()
     dropped.abort()

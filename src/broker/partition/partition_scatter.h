@@ -46,11 +46,13 @@ struct produce_item {
     struct wire_batch batch;
     /* The handler sums up an uncompressed batch.  If it stays empty, the partition does so. */
     struct wire_record_summary summary;
-    bool needs_keys;     /* by the handler's metadata, which may be newer than the partition's */
     const char *message; /* more about the error; static, may be NULL */
     /* The records at fault, when the error concerns single records.  In an arena of the request. */
     struct produce_response_batch_index_and_error_message *record_errors;
     int32_t record_error_count;
+    bool needs_keys;       /* by the handler's metadata, which may be newer than the partition's */
+    bool has_valid_delays; /* its records have passed the checks of a delay topic */
+    bool is_verified;      /* a marker for its transaction is still to come */
     int64_t base_offset;
     int64_t last_offset;
     int64_t append_time_ms; /* -1 unless the topic stamps LogAppendTime */
@@ -66,8 +68,6 @@ struct produce_item {
     const struct partition_feature *feature;
     struct schema_check *schema_check; /* NULL: not demanded, or passed */
     struct pending_write pending;      /* of a transactional batch */
-    bool has_valid_delays;             /* its records have passed the checks of a delay topic */
-    bool is_verified;                  /* a marker for its transaction is still to come */
 };
 
 /* The request, as all its parts see it.  A batch that is not safe at the deadline fails. */
