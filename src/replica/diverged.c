@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define CONTROLLER_GROUP_ID 1
 #define COUNT_PAUSE_NS (2000 * NS_PER_MS)
 
 /* ---- The replica ---- */
@@ -44,11 +45,18 @@ void replica_diverged_free_path(const char *data_directory, uint64_t raft_group_
     do {
         char suffix[64];
         int length = snprintf(suffix, sizeof suffix, REPLICA_DIVERGED_SUFFIX "%" PRIu32, ++number);
-        if (offset != REPLICA_OFFSET_UNKNOWN) {
+        if (offset != REPLICA_OFFSET_UNKNOWN && raft_group_id != CONTROLLER_GROUP_ID) {
             snprintf(suffix + length, sizeof suffix - (size_t)length, "-at-%" PRIu64, offset);
         }
         replica_group_path(data_directory, raft_group_id, suffix, path);
     } while (io_path_exists(path));
+}
+
+bool replica_diverged_doubts_deletions(const char *data_directory)
+{
+    char path[REPLICA_PATH_SIZE];
+    return io_path_exists(
+        replica_group_path(data_directory, CONTROLLER_GROUP_ID, REPLICA_DIVERGED_SUFFIX "1", path));
 }
 
 /* ---- The watch ---- */

@@ -12,7 +12,8 @@
  *
  * No broker ever deletes such a directory.  The alarm lasts until an operator has removed it.
  *
- * Locality: the shard of the manager; replica_diverged_free_path() where blocking is allowed.
+ * Locality: the shard of the manager; the functions with a data_directory where blocking is
+ * allowed.
  *
  * Private: for this module alone.
  */
@@ -51,5 +52,8 @@ void replica_diverged_watch_stop(struct replica_diverged_watch *watch);
 /* Writes a name for the diverged directory of a group that no directory has yet. */
 void replica_diverged_free_path(const char *data_directory, uint64_t raft_group_id, uint64_t offset,
                                 char *path);
+/* Returns true while this broker keeps a diverged replica of the controller group.  The metadata
+ * may then have forgotten a topic, so it does not prove that a replica is needless. */
+bool replica_diverged_doubts_deletions(const char *data_directory);
 
 #endif

@@ -18,6 +18,7 @@
 #include "base/trace.h"
 #include "log/torn.h"
 #include "log/window.h"
+#include "replica/diverged.h"
 #include "replica/membership_codec.h"
 #include "replica/quarantine.h"
 #include "wire/cursor.h"
@@ -329,6 +330,13 @@ int replica_directory_set_aside(const char *data_directory, uint64_t raft_group_
     result = result < 0 ? result : io_directory_remove_tree(joining);
     *is_aside = false;
     if (result == 0 && io_path_exists(path)) {
+        if (replica_diverged_doubts_deletions(data_directory)) {
+            replica_diverged_free_path(data_directory, raft_group_id, REPLICA_OFFSET_UNKNOWN,
+                                       deleted);
+            trace_warn("group %llu: its directory is now %s; it is not deleted, because the "
+                       "metadata has lost changes",
+                       (unsigned long long)raft_group_id, deleted);
+        }
         result = io_path_rename(path, deleted);
         *is_aside = result == 0;
     }

@@ -54,6 +54,7 @@ def test_a_replica_keeps_committed_records_that_its_leader_lacks(make_cluster):
 
     (kept,) = wait_for(lambda: list(first.directory.glob("groups/1001.diverged-*")), "the replica is kept aside")
     assert kept.name == "1001.diverged-1-at-2"
+    assert "topic orders, partition 0" in cluster.tool("salvage", kept).stderr
     salvaged = cluster.tool("salvage", kept).stdout
     assert values_of(salvaged) == PRECIOUS
     assert values_of(cluster.tool("salvage", kept, "--from", 0).stdout) == ["first", "second", *PRECIOUS]
@@ -108,6 +109,31 @@ def test_a_partition_comes_back_when_the_last_copy_has_ended_the_older_one(make_
     cluster.tool("produce", "orders", "--partition", 0, "-i", "json", stdin=cluster.tool("salvage", kept).stdout)
     assert cluster.tool("consume", "orders", "--exit").stdout.split() == ["first", "later", *PRECIOUS]
     cluster.wait_until_ready()
+
+
+@pytest.mark.slow
+def test_a_forgotten_topic_is_not_deleted_with_the_successor_of_its_group_id(make_cluster):
+    cluster = make_cluster(tls=False, shards=1).start()
+    first, second, third = cluster.brokers.values()
+    assert third.stop() == 0
+    cluster.tool("cluster", "configure", "log.retention.ms=-1")
+    second.pause()
+    copy = shutil.copytree(second.directory, cluster.directory / "snapshot")
+    second.process.send_signal(signal.SIGCONT)
+    cluster.tool("produce", "orders", stdin="\n".join(PRECIOUS) + "\n")
+    wait_for(lambda: cluster.replicas_agree("orders"), "the commit on both brokers")
+    second.kill()
+    assert first.stop() == 0
+    put_back(copy, second)
+    second.start()
+    third.start()
+    cluster.wait_until_ready()
+    cluster.create_topic("other")
+    cluster.tool("topic", "delete", "other")
+    first.start()
+    (kept,) = wait_for(lambda: list(first.directory.glob("groups/1001.diverged-*")), "the replica is kept aside")
+    result = cluster.tool("salvage", kept, "--from", 0)
+    assert values_of(result.stdout) == PRECIOUS and "topic orders, partition 0" in result.stderr
 
 
 @pytest.mark.slow

@@ -3,7 +3,7 @@
  * queue_starts.h -- remembers where the log ended when a queue was configured.
  *
  * A queue begins at the time of its first config, but its topics are unknown until its first worker
- * starts.  That worker's leader searches the log for the time.  The search alone would skip a job
+ * starts.  The leader then searches the log for the time.  The search alone would skip a job
  * that came later with an earlier timestamp: an event time, or that of a clock which is behind.
  * So a leader puts a note in front of the first such batch after each new start time, in any topic.
  * Producers whose timestamps are the present time cause no note.

@@ -16,6 +16,7 @@
 #include "broker/partition/partition.h"
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/data_age.h"
 #include "delay/due.h"
 #include "share/letter.h"
 
@@ -339,7 +340,7 @@ static void start_round(struct dead_letters *round, const struct cluster_topic *
                              .bytes_max = ROUND_BYTES,
                              .visit = visit,
                              .done = read_ended};
-    wire_batch_writer_begin(&round->batch, io_wall_ms(share->shard->loop));
+    wire_batch_writer_begin(&round->batch, data_age_stamp_ms(share->shard));
     wire_writer_init(&round->headers, 256);
     round->is_reading = true;
     share->read_count++;

@@ -25,7 +25,10 @@
 #include <unistd.h>
 
 #define OFFSET_IN_NAME "-at-"
-#define SEGMENT_NAME_BYTES 24 /* 20 digits and ".log" */
+#define RECORD_BYTES_MAX 4096
+#define RECORD_OWNER_BYTES 29     /* cluster id, broker id, group id, join */
+#define DESCRIPTION_HEAD_BYTES 11 /* length, version, group id */
+#define SEGMENT_NAME_BYTES 24     /* 20 digits and ".log" */
 
 struct salvaged_batch {
     struct wire_batch head; /* its data is mapped until the process ends */
@@ -146,8 +149,35 @@ static long long find_visible(struct salvage *salvage)
 
 /* ---- Printing ---- */
 
-/* Returns false after a message.  The directory does not tell topic and partition in a form that
- * the tool reads, so the lines have neither. */
+/* Reads the file `group` (replica/group_directory.c) and its description (partition_spec_encode()).
+ * The brokers cannot tell the partition, because they may have given its group id to another. */
+static void name_partition(void)
+{
+    uint8_t record[RECORD_BYTES_MAX];
+    FILE *file = fopen("group", "rbe");
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, record, file != NULL ? fread(record, 1, sizeof record, file) : 0,
+                     NULL);
+    if (file != NULL) {
+        fclose(file);
+    }
+    (void)wire_read_int32(&cursor);
+    bool has_placement = wire_read_uint16(&cursor) >= 2;
+    (void)wire_read_raw(&cursor, RECORD_OWNER_BYTES + (has_placement ? sizeof(uint32_t) : 0));
+    (void)wire_read_raw(&cursor, (uint8_t)wire_read_int8(&cursor)); /* the applier */
+    (void)wire_read_raw(&cursor, wire_read_uint16(&cursor));        /* the founding members */
+    (void)wire_read_raw(&cursor, DESCRIPTION_HEAD_BYTES);
+    uint16_t length = wire_read_uint16(&cursor);
+    const char *topic = (const char *)wire_read_raw(&cursor, length);
+    (void)wire_read_uuid(&cursor);
+    uint32_t partition = wire_read_uint32(&cursor);
+    if (cursor.error == NULL) {
+        tool_fail("this is a replica of topic %.*s, partition %u", length, topic, partition);
+    }
+}
+
+/* Returns false after a message.  The lines name no topic and no partition, so that the operator
+ * chooses both. */
 static bool print_batch(const struct wire_batch *head, int64_t from_offset)
 {
     struct records records;
@@ -205,6 +235,7 @@ static int run_salvage(const struct tool_options *options)
     if (!tool_take_number(options, "--from", 0, INT64_MAX, &salvage.from_offset)) {
         return TOOL_USAGE;
     }
+    name_partition();
     if (salvage.from_offset < 0) {
         return tool_usage(
             "the name of the directory has no offset, so the partition may still have "
