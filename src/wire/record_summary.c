@@ -11,7 +11,9 @@
 void wire_record_summary_add(struct wire_record_summary *summary, const struct wire_record *record)
 {
     summary->record_count++;
-    if (record->timestamp_ms != WIRE_NO_TIMESTAMP && record->timestamp_ms < summary->earliest_ms) {
+    if (record->timestamp_ms == WIRE_NO_TIMESTAMP) {
+        summary->has_undated = true;
+    } else if (record->timestamp_ms < summary->earliest_ms) {
         summary->earliest_ms = record->timestamp_ms;
     }
     if (record->timestamp_ms > summary->latest_ms) {

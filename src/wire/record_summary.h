@@ -18,6 +18,7 @@
 struct wire_record_summary {
     int32_t record_count;
     bool has_null_key;
+    bool has_undated;
     int64_t earliest_ms; /* of the records that have a timestamp; INT64_MAX: none has */
     int64_t latest_ms;   /* of all records */
     /* Both count only what wire_batch_summarize() has read. */

@@ -86,6 +86,11 @@ def test_the_bounds_of_timestamps_hold_for_every_record(cluster, compress):
         assert send(topic, claiming(batch("ab", step_ms=step_ms, compress=compress), now_ms())) == INVALID_TIMESTAMP
 
 
+def test_a_batch_is_refused_if_only_some_records_have_a_timestamp(cluster):
+    topic = Topic(cluster, "half-dated", {})
+    assert send(topic, batch(["undated", "old"], first_timestamp=-1, step_ms=1000)) == INVALID_TIMESTAMP
+
+
 def test_a_search_skips_deleted_records(cluster):
     topic = Topic(cluster, "deleted", {"retention.ms": "-1"})
     topic.send("abc", first_timestamp=900, step_ms=-300)
