@@ -80,7 +80,23 @@ static const char *mirror_objection(const struct change *change)
     return *source == '\0' ? "mirror.source must name the source" : NULL;
 }
 
-/* The target is a name, and need not exist.  So every loop is closed by a change that comes here.
+static bool is_named_as_delay_target(const struct change *change)
+{
+    const struct cluster_topic *each;
+    for (size_t position = 0; (each = cluster_topic_next(change->metadata, &position)) != NULL;) {
+        if (each->rules.delays &&
+            wire_string_equal(change->name, topic_config_text(&each->config, "delay.target"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A record is checked at its append, against the rules and rights of the targets of that moment.
+ * So an existing topic never gets a further target: neither in its own config, nor through a new
+ * delay topic in the place of its missing target.
+ *
+ * The target is a name, and need not exist.  So every loop is closed by a change that comes here.
  * Two changes at the same moment can still close one together, so the forwarder looks again. */
 static const char *delay_objection(const struct change *change)
 {
@@ -96,15 +112,19 @@ static const char *delay_objection(const struct change *change)
         (is_copy(change) && !wire_string_equal(change->name, target))) {
         return NULL;
     }
-    if (change->topic != NULL && *topic_config_text(change->before, "delay.target") == '\0') {
+    if (change->topic != NULL) {
         return "only a new topic can get a delay.target, because the records of this one were not "
-               "checked for their times and the target's rules: create a delay topic";
+               "checked for that target: create a delay topic, or pause one with delay.paused=true";
     }
     if (internal_topic_has_name(change->metadata, wire_string_from(target))) {
         return "an internal topic cannot be a delay.target";
     }
-    return metadata_delay_leads_to(change->metadata, change->name, target)
-               ? "delay.target leads back to this topic, so records would go round for ever"
+    if (metadata_delay_leads_to(change->metadata, change->name, target)) {
+        return "delay.target leads back to this topic, so records would go round for ever";
+    }
+    return is_named_as_delay_target(change)
+               ? "a delay topic forwards to this name, and its records were not checked for a "
+                 "further delay.target: create a chain from its end"
                : NULL;
 }
 

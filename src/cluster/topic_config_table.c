@@ -71,10 +71,12 @@ static const struct topic_config_row rows[] = {
     LONG("delay.ms", "", "0", 0, 31622400000, true,
          "Delay of the records without the header deliver-at or deliver-after in a topic with "
          "delay.target. A change holds for the records that are appended after it."),
+    BOOLEAN("delay.paused", "", "false", true,
+            "Whether a topic with delay.target keeps its due records, and forwards none."),
     STRING("delay.target", "", "", "", true,
            "Topic to which the brokers forward each record of this one when it is due. Empty: "
-           "none. Only a new topic can become a delay topic. Kafka has neither this config nor "
-           "delay.ms, so a topic shows them only when they are set."),
+           "none. Only a new topic can get a target. Kafka has no delay configs, so a topic shows "
+           "them only when they are set."),
     LONG("delete.retention.ms", "log.cleaner.delete.retention.ms", "86400000", 0, MAX, true,
          "Shortest time for which compaction keeps tombstones, for consumers that are behind."),
     BOOLEAN("errors.deadletterqueue.group.enable", "", "false", true,
@@ -188,6 +190,8 @@ static const struct {
       .is_extension = true,
       .is_local = true,
       .needs_name = true}},
+    {"delay.paused",
+     {.topic_level = CLUSTER_LEVEL_SAFE_DEFAULTS, .is_extension = true, .needs_name = true}},
     {"delay.", {.topic_level = CLUSTER_LEVEL_QUEUES, .is_extension = true, .needs_name = true}},
     {"follower.replication.", {.is_local = true}},
     {"leader.replication.", {.is_local = true}},

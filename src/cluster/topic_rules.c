@@ -322,6 +322,7 @@ static struct topic_rules plain_rules_of(const struct topic_config *config)
         .timestamp_before_max_ms = topic_config_number(config, "message.timestamp.before.max.ms"),
         .timestamp_after_max_ms = topic_config_number(config, "message.timestamp.after.max.ms"),
         .delay_ms = topic_config_number(config, "delay.ms"),
+        .is_delay_paused = topic_config_boolean(config, "delay.paused"),
         .index_interval_bytes = topic_config_number(config, "index.interval.bytes"),
         .compaction = {.min_lag_ms = topic_config_number(config, "min.compaction.lag.ms"),
                        .max_lag_ms = topic_config_number(config, "max.compaction.lag.ms"),

@@ -39,6 +39,7 @@ struct topic_rules {
 
     /* The features in force: */
     bool delays;
+    bool is_delay_paused; /* due records stay in the delay topic */
     bool compacts;
     bool tiers;
     bool is_mirror;

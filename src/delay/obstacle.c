@@ -7,14 +7,14 @@
 static const char *const texts[DELAY_OBSTACLES] = {
     [DELAY_OBSTACLE_NONE] = "",
     [DELAY_OBSTACLE_TARGET_MISSING] = "the topic in delay.target does not exist, or leads back "
-                                      "here: create it, or change delay.target",
+                                      "here: create it",
     [DELAY_OBSTACLE_TARGET_READ_ONLY] =
-        "the target is a mirror topic or an internal one: promote it, or change delay.target",
+        "the target is a mirror topic or an internal one: promote it, or create it anew",
     [DELAY_OBSTACLE_TARGET_UNAVAILABLE] =
         "a partition of the target has no leader or too few replicas in sync: start its brokers, "
         "or check its min.insync.replicas",
     [DELAY_OBSTACLE_TARGET_REFUSES] =
-        "the target refuses the records: read the logs of its leaders, or change delay.target",
+        "the target refuses the records: read the logs of its leaders",
     [DELAY_OBSTACLE_NO_PRODUCER_ID] =
         "the leader gets no producer id: start a majority of the controller's brokers",
     [DELAY_OBSTACLE_PROGRESS_NOT_STORED] =
@@ -25,6 +25,7 @@ static const char *const texts[DELAY_OBSTACLES] = {
                                    "records to leave, or raise delayed_records_max",
     [DELAY_OBSTACLE_TARGET_DISK] =
         "a leader of the target has a full or failed disk: make room, or replace the disk",
+    [DELAY_OBSTACLE_PAUSED] = "the delay topic is paused: set its delay.paused=false",
 };
 
 const char *delay_obstacle_text(int obstacle)

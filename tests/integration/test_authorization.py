@@ -37,7 +37,7 @@ from cluster import Cluster, wait_for
 USER, PASSWORD = "alice", "alice-secret"
 DENIALS = set(DENIAL.values())
 BEFORE_AUTHENTICATION = {"api_versions", "sasl_handshake", "sasl_authenticate"}
-INVALID_REQUIRED_ACKS, UNKNOWN_TOPIC_ID = 21, 100
+INVALID_REQUIRED_ACKS, INVALID_CONFIG, UNKNOWN_TOPIC_ID = 21, 40, 100
 NOT_HERE = {5, 6, 14, 15, 16}  # another broker leads or coordinates, or none does yet
 
 
@@ -324,11 +324,11 @@ def test_a_delay_target_needs_the_rights_of_a_client_that_copies_the_records(sit
     site.grant(*own, acl(USER, TOPIC, READ, "source"), acl(USER, TOPIC, WRITE, "leak"))
     assert not alter("sink")  # no change
     assert alter("other") == {DENIAL[TOPIC]}
-    assert not alter("leak")
+    assert alter("leak") == {INVALID_CONFIG}
 
 
 def test_a_producer_needs_write_on_all_targets_of_a_delay_topic(site):
-    chain = {"pay.later": "pay.soon", "pay.soon": "pay"}
+    chain = {"pay.soon": "pay", "pay.later": "pay.soon"}
     site.prepare("payers", "pay")
     assert not errors_in(site.admin.ask("create_topics", 7, topics=[
         {"name": name, "num_partitions": 1, "replication_factor": 1, "configs": [{"name": "delay.target", "value": target}]}

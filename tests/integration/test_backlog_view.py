@@ -94,8 +94,7 @@ def test_health_says_why_a_queue_stands_and_brokers_may_still_stop(cluster):
 
 
 def test_a_delay_topic_shows_its_target_and_what_waits(cluster):
-    assert "typo does not exist" in cluster.tool("topic", "create", "later", "-p", 3, "-c", "delay.target=typo").stderr
-    assert "now does not exist" in cluster.tool("topic", "configure", "later", "delay.target=now").stderr
+    assert "now does not exist" in cluster.tool("topic", "create", "later", "-p", 3, "-c", "delay.target=now").stderr
     begin_s = int(time.time())
     for partition, after in enumerate(["2d", "1d", "1ms"]):
         cluster.tool("produce", "later", "--partition", partition, "--after", after, stdin="a\nb\n")
@@ -103,8 +102,11 @@ def test_a_delay_topic_shows_its_target_and_what_waits(cluster):
     wait_until_told(cluster, "delay_topic", stalled=1, waiting_records=6)
     assert "stalled: the topic in" in cluster.tool("topic", "describe", "later", "-o", "table").stdout
 
+    cluster.tool("topic", "configure", "later", "delay.paused=true")
     cluster.create_topic("now")
-    assert cluster.tool("topic", "configure", "later", "delay.target=now").stderr == ""
+    wait_for(lambda: "stalled: the delay topic is paused" in cluster.tool("topic", "describe", "later", "-o", "table").stdout, "the pause")
+    assert cluster.tool("consume", "now", "-e").stdout == ""
+    assert cluster.tool("topic", "configure", "later", "delay.target=now", "delay.paused=false").stderr == ""
     wait_until_told(cluster, "delay_topic", stalled=0, waiting_records=4, late_seconds=0)
     shown(cluster.brokers[1], "topic", "later", lambda row: row["delay"]["waiting"] == 4)
     delay = json.loads(cluster.tool("topic", "describe", "later", "-o", "json").stdout)["delay"]

@@ -126,15 +126,16 @@ def test_a_produce_is_refused_with_the_reason(cluster):
 
 
 def test_configs_that_would_lose_or_circle_records_are_refused(cluster):
-    make(cluster, "first", "delay.target=second")
     make(cluster, "second", "delay.target=third")
+    make(cluster, "first", "delay.target=second")
     for configs, reason in [(["delay.target=first"], "leads back"), (["delay.target=third"], "leads back"),
                             (["delay.target=__consumer_offsets"], "internal"), (["delay.target=a b"], "no valid name"),
-                            (["delay.target=other", "cleanup.policy=compact"], "compacted"), (["delay.ms=1"], "needs a delay.target")]:
+                            (["delay.target=other"], "from its end"), (["delay.ms=1"], "needs a delay.target")]:
         assert reason in refusal(cluster, "topic", "create", "third", *(f"--config={each}" for each in configs))
-    assert "leads back" in refusal(cluster, "topic", "configure", "second", "delay.target=first")
+    assert "compacted" in refusal(cluster, "topic", "create", "fourth", "-c", "delay.target=other", "-c", "cleanup.policy=compact")
     make(cluster, "unchecked")
-    assert "only a new topic" in refusal(cluster, "topic", "configure", "unchecked", "delay.target=first")
+    for name in "unchecked", "second":
+        assert "only a new topic" in refusal(cluster, "topic", "configure", name, "delay.target=other")
 
 
 def test_only_committed_records_pass_a_chain(cluster):
@@ -298,20 +299,20 @@ def test_a_single_broker_takes_records_after_its_machine_has_slept(make_cluster,
     assert read(cluster, "slept.later", 2)[1].timestamp()[1] > now_ms() + (night - 600) * 1000
 
 
-def test_a_round_follows_a_corrected_target(make_cluster):
+def test_a_round_follows_a_replaced_target(make_cluster):
     cluster = make_cluster(tls=False).start()
     make(cluster, "wrong1", "mirror.source=elsewhere")
     make(cluster, "wrong2", "min.insync.replicas=3")
     cluster.brokers[3].stop()
     brokers = Brokers.of(cluster)
-    make(cluster, "right", "cleanup.policy=compact")  # must not hold up records without a key
     for count in 1, 2:
         later = f"wrong{count}.later"
         make(cluster, later, f"delay.target=wrong{count}")
         assert not any(send(cluster, later, [{"value": "job"}]))
         wait_for(lambda later=later: brokers.end_offset(later) == 2, "the announcement")
-        cluster.tool("topic", "configure", later, "delay.target=right")
-        read(cluster, "right", count)
+        cluster.tool("topic", "delete", f"wrong{count}", "--yes")
+        make(cluster, f"wrong{count}", "cleanup.policy=compact")  # must not hold up records without a key
+        read(cluster, f"wrong{count}", 1)
 
 
 def test_the_other_partitions_go_on_while_one_of_the_target_is_down(make_cluster):

@@ -564,13 +564,13 @@ def test_commits_wait_for_the_results_that_a_promoted_topic_lacks(pair):
 
 
 def test_promoted_delay_topics_stay_done_while_the_source_forwards(pair):
-    """The record waits for its target, which each cluster lacks at first."""
-    pair.source.create_topic("apart-later", config="delay.target=apart-absent")
+    """The record waits in each cluster at first."""
+    pair.source.create_topic("apart-later", config="delay.target=apart-due,delay.paused=true")
     pair.source.create_topic("apart-due")
     pair.write("apart-later", "job")
     pair.catch_up("apart-later apart-due")
     pair.shell("flotilla mirror promote --force apart-later apart-due")
-    pair.source.tool("topic", "configure", "apart-later", "delay.target=apart-due")
+    pair.source.tool("topic", "configure", "apart-later", "delay.paused=false")
     wait_for(lambda: pair.theirs.read("apart-due") == ["job"], "the forwarding")
     assert said(pair, "run --exit apart-later apart-due").count("the last records were not compared") == 2
     pair.write("apart-due", "of a producer")

@@ -103,8 +103,12 @@ static struct log *log_of(const struct delay_forwarder *forwarder)
     return replica_group_log(forwarder->partition->group);
 }
 
+/* Returns NULL while no record may leave. */
 static const struct cluster_topic *target_of(const struct delay_forwarder *forwarder)
 {
+    if (forwarder->partition->rules.is_delay_paused) {
+        return NULL;
+    }
     return cluster_delay_target(forwarder->shard->metadata, &forwarder->partition->spec.topic_id);
 }
 
@@ -334,7 +338,7 @@ static void leave_behind(struct delay_forwarder *forwarder)
     }
 }
 
-/* Releases the stragglers whose append has ended, and all when delay.target has changed.  Returns
+/* Releases the stragglers whose append has ended, and all when the target was replaced.  Returns
  * one whose batch must be built again, or NULL. */
 static struct delay_append *release_stragglers(struct delay_forwarder *forwarder)
 {
@@ -594,7 +598,8 @@ static enum delay_obstacle obstacle_of(struct delay_forwarder *forwarder)
         return DELAY_OBSTACLE_UNREADABLE;
     }
     if (target == NULL) {
-        return DELAY_OBSTACLE_TARGET_MISSING;
+        return forwarder->partition->rules.is_delay_paused ? DELAY_OBSTACLE_PAUSED
+                                                           : DELAY_OBSTACLE_TARGET_MISSING;
     }
     if (forwarder->doubts_time && (forwarder->phase == PHASE_IDLE || target->rules.delays)) {
         return DELAY_OBSTACLE_CLOCKS;

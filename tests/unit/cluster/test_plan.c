@@ -574,8 +574,10 @@ static void test_replacing_configs_deletes_no_records(void **state)
 
     metadata->raised_levels[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_NEWEST;
     topic_config_set((struct topic_config *)config, topic_config_find("delay.target", 12), "v", 1);
-    static const char *const extensions[][2] = {
-        {"delay.target", "u"}, {"delay.ms", "7"}, {"confluent.value.schema.validation", "true"}};
+    static const char *const extensions[][2] = {{"delay.target", "v"},
+                                                {"delay.ms", "7"},
+                                                {"delay.paused", "true"},
+                                                {"confluent.value.schema.validation", "true"}};
     for (size_t i = 0; i < sizeof extensions / sizeof extensions[0]; i++) {
         alter(metadata, alteration(CLUSTER_CONFIG_SET, extensions[i][0], extensions[i][1]), false);
         assert_int_equal(alter(metadata, other, true).error, WIRE_ERROR_NONE);

@@ -261,7 +261,7 @@ static void a_delay_topic_has_the_limits_of_its_whole_chain(void **state)
 {
     (void)state;
     begin_cluster();
-    assert_true(create("a", 0, "delay.target=b") && create("b", 0, "delay.target=c"));
+    assert_true(create("b", 0, "delay.target=c") && create("a", 0, "delay.target=b"));
     const struct uuid *id = &topic_of("a")->id;
     assert_false(cluster_delay_limits(metadata, id).needs_key);
     assert_true(set_default(0, "log.cleanup.policy=compact"));
@@ -275,13 +275,15 @@ static void a_delay_topic_has_the_limits_of_its_whole_chain(void **state)
     cluster_metadata_free(metadata);
 }
 
-static void only_a_new_topic_becomes_a_delay_topic(void **state)
+static void an_existing_topic_gets_no_further_delay_target(void **state)
 {
     (void)state;
     begin_cluster();
     assert_true(create("plain", 0, NULL) && create("later", 0, "delay.target=a"));
     assert_false(alter("plain", "delay.target=a"));
-    assert_true(alter("later", "delay.target=b") && alter("later", "delay.target"));
+    assert_false(alter("later", "delay.target=b"));
+    assert_false(create("a", 0, "delay.target=b"));
+    assert_true(alter("later", "delay.target=a") && alter("later", "delay.target"));
     assert_false(alter("later", "delay.target=b"));
     cluster_metadata_free(metadata);
 }
@@ -315,7 +317,7 @@ int main(void)
         cmocka_unit_test(the_lags_of_compaction_may_meet_but_not_cross),
         cmocka_unit_test(the_rules_follow_every_source_of_a_value),
         cmocka_unit_test(a_delay_topic_has_the_limits_of_its_whole_chain),
-        cmocka_unit_test(only_a_new_topic_becomes_a_delay_topic),
+        cmocka_unit_test(an_existing_topic_gets_no_further_delay_target),
         cmocka_unit_test(a_common_cleanup_removes_only_what_both_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
