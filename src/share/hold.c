@@ -44,11 +44,27 @@ bool share_hold_review(struct share_hold *hold, const struct share_hold_facts *f
     }
     if (hold->offset < facts->expired_offset) {
         next.offset = needed_offset;
+    } else if (hold->offset > facts->start_offset) { /* takes up the records that are young again */
+        next.offset = larger(facts->start_offset, facts->expired_offset);
     }
     bool has_changed = next.offset != hold->offset || next.overdue_offset != hold->overdue_offset ||
                        next.is_used != hold->is_used;
     *hold = next;
     return has_changed;
+}
+
+struct share_hold share_hold_begin(const struct share_hold *before, int32_t state_epoch,
+                                   const struct share_hold_facts *facts)
+{
+    bool has_overdue = before != NULL && before->offset < facts->expired_offset;
+    struct share_hold hold =
+        has_overdue ? *before : (struct share_hold){.offset = facts->expired_offset};
+    hold.offset = larger(hold.offset, facts->start_offset);
+    hold.state_epoch = state_epoch;
+    if (has_overdue) { /* resets in quick succession could evade the reviews of retention */
+        (void)share_hold_review(&hold, facts);
+    }
+    return hold;
 }
 
 void share_hold_encode(struct wire_string group_id, const struct share_hold *hold,

@@ -12,6 +12,9 @@
  * its beginning.  If no member has fetched during the whole period, the group is not in use, and
  * its hold ends altogether.
  *
+ * A hold never takes up a record that is overdue already, and a reset of the group does not renew
+ * the period.  So whatever readers do, a record outlasts its retention by at most two periods.
+ *
  * Locality: plain data.
  */
 #ifndef SHARE_HOLD_H
@@ -44,6 +47,10 @@ struct share_hold_facts {
     bool has_fetched; /* a member has, since the group's last note */
 };
 
+/* Returns the hold for a state of the group that is new, or was reset, or is in use again.
+ * before: the group's hold so far, or NULL. */
+struct share_hold share_hold_begin(const struct share_hold *before, int32_t state_epoch,
+                                   const struct share_hold_facts *facts);
 /* Brings the hold up to date.  Returns true when it has changed, and needs a note. */
 bool share_hold_review(struct share_hold *hold, const struct share_hold_facts *facts);
 /* Returns the time until unfinished records are given up, or -1 when none is overdue. */

@@ -254,6 +254,7 @@ def main():
     parser.add_argument("--no-users", action="store_true", help="for builds without users, ACLs and quotas")
     parser.add_argument("--no-transactions", action="store_true", help="for builds without transactions")
     parser.add_argument("--no-queues", action="store_true", help="for builds without share groups")
+    parser.add_argument("--no-holds", action="store_true", help="for builds whose queues hold no retention")
     parser.add_argument("--no-archive", action="store_true", help="for builds without mirror topics and tiered storage")
     parser.add_argument("--no-registry", action="store_true", help="for builds without the schema registry")
     parser.add_argument("--no-balance", action="store_true", help="for builds without drains and explicit assignments")
@@ -270,7 +271,7 @@ def main():
             if not options.no_recycling:
                 broker.extra.update(recycling.CONFIG)
             if not options.no_queues:
-                broker.extra.update(stored_queues.CONFIG)
+                broker.extra.update(stored_queues.CONFIG, **({} if options.no_holds else stored_queues.HOLD_CONFIG))
             if not options.no_transactions:
                 broker.extra.update(stored_transactions.CONFIG)
                 live_in_the_future(broker)

@@ -5,6 +5,7 @@ from levels import level_of
 from share_consumer import ACCEPT, REJECT, RELEASE, Queue, create_topic
 from transactional import GROUP, Brokers, succeed
 
+HOLD_CONFIG = {"group_share_max_retention_grace_seconds": 2**31 - 1}  # a stored hold must last as long as its archive
 CONFIG = {"share_topic_partitions": 1, "group_share_session_timeout_ms": 600000}
 NAME = "jobs"
 
@@ -34,7 +35,8 @@ def fill(cluster):
 
 def fill_parked(cluster, brokers):
     """Leaves a parked job, which only its queue's hold keeps from retention."""
-    queue = Queue(brokers, "parked", share_retention_grace_seconds=2**31 - 1, share_give_up_action="park")
+    longest = cluster.brokers[1].extra.get("group_share_max_retention_grace_seconds", 604800)
+    queue = Queue(brokers, "parked", share_retention_grace_seconds=longest, share_give_up_action="park")
     cluster.tool("queue", "reset", "parked", "-t", "parked", "--to", "beginning")
     queue.send(2)
     worker = queue.worker()

@@ -234,6 +234,22 @@ def test_a_hold_ends_only_after_its_warning(make_cluster):
     wait_until_described(cluster, used, dropped_by_retention=3, parked=0)
 
 
+def test_no_reader_holds_retention_beyond_the_bound_of_the_brokers(make_cluster):
+    cluster = make_cluster(size=1, group_share_max_retention_grace_seconds=2 * 86400, **OWN_KEYS).start()
+    queue = begun(cluster, "events")
+    refused = cluster.tool("queue", "configure", "events", "share.retention.grace.seconds=172801", check=False)
+    assert "group_share_max_retention_grace_seconds sets this bound" in refused.stderr
+    queue.send(1)
+    pass_days(cluster, 8)
+    assert DAY_MS < wait_for(lambda: described(cluster, queue)["grace_ms"], "the warning") <= 2 * DAY_MS
+    pass_days(cluster, 1)
+    for name in "events", "newcomer":
+        cluster.tool("queue", "reset", name, "-t", "events", "--to", "beginning")
+    assert wait_for(lambda: described(cluster, queue)["grace_ms"], "the hold after the reset") <= DAY_MS
+    pass_days(cluster, 1)
+    wait_for(lambda: cluster.tool("consume", "events", "-e").stdout == "", "retention")
+
+
 def test_a_queue_without_workers_follows_a_topic_that_is_made_anew_much_later(make_cluster):
     cluster = make_cluster(size=1, **OWN_KEYS).start()
     queue = begun(cluster, "jobs")

@@ -77,7 +77,7 @@ def test_a_stored_share_group_goes_on(make_cluster):
 
 
 def test_a_stored_hold_keeps_a_parked_job(make_cluster):
-    cluster = make_cluster(**stored_content.CONFIG, **stored_content.USERS, **stored_queues.CONFIG)
+    cluster = make_cluster(**stored_content.CONFIG, **stored_content.USERS, **stored_queues.CONFIG, **stored_queues.HOLD_CONFIG)
     stored_queues.check_parked(unpack(cluster, RELEASED / "format17-holds.tar.xz").start())
 
 

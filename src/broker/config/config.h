@@ -142,6 +142,7 @@ struct broker_config {
     struct config_group_time share_lock;
     struct config_group_count share_deliveries;
     struct config_group_count share_locks;
+    uint32_t group_share_max_grace_seconds;
     uint32_t group_share_max_size;
     struct config_group_time streams_session;
     struct config_group_time streams_heartbeat;

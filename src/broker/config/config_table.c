@@ -328,6 +328,10 @@ static const struct config_row rows[] = {
     UINT("group_share_max_partition_max_record_locks", share_locks.max, "4000", 1, 16384,
          "group.share.max.partition.max.record.locks",
          "Highest share.partition.max.record.locks that a group's config may set."),
+    UINT("group_share_max_retention_grace_seconds", group_share_max_grace_seconds, "604800", 0,
+         INT32_MAX, "",
+         "Highest share.retention.grace.seconds of any share group. A record outlasts its "
+         "retention by at most twice this time. 0: queues hold no retention."),
     UINT("group_share_max_size", group_share_max_size, "200", 1, 10000, "group.share.max.size",
          "Members that a share group may have."),
     UINT("group_streams_session_timeout_ms", streams_session.default_ms, "45000", 1, INT32_MAX,

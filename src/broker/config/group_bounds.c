@@ -42,5 +42,8 @@ struct group_config_bounds group_bounds_of(const struct broker_config *config)
             bounds.of[key] = group_config_row_bound(key);
         }
     }
+    struct group_config_bound *grace = &bounds.of[GROUP_CONFIG_SHARE_GRACE];
+    grace->max = (int32_t)config->group_share_max_grace_seconds;
+    grace->fallback = grace->fallback < grace->max ? grace->fallback : grace->max;
     return bounds;
 }

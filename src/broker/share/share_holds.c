@@ -165,6 +165,22 @@ void share_holds_remove(struct share_partition *share)
     }
 }
 
+static struct share_hold_facts facts_of(const struct share_partition *share, int64_t now_ms)
+{
+    return (struct share_hold_facts){.start_offset = share_window_start_offset(&share->window),
+                                     .now_ms = now_ms,
+                                     .grace_ms = share->grace_ms,
+                                     .has_fetched = share->has_fetched};
+}
+
+static struct share_hold begin(const struct share_partition *share)
+{
+    struct share_hold_facts facts = facts_of(share, data_age_time_ms(share->shard));
+    facts.expired_offset = (int64_t)partition_retention_reach(
+        share->partition, data_age_deletion_time_ms(share->shard));
+    return share_hold_begin(applied_hold(share), share->state_epoch, &facts);
+}
+
 void share_holds_follow(struct share_partition *share)
 {
     const struct share_hold *hold = applied_hold(share);
@@ -175,20 +191,11 @@ void share_holds_follow(struct share_partition *share)
     if (fits || share->window.now_ms < share->hold_repeat_ms) {
         return;
     }
-    const struct share_hold next = {.offset = is_wanted ? share_window_start_offset(&share->window)
-                                                        : SHARE_HOLD_REMOVED,
-                                    .state_epoch = share->state_epoch};
+    const struct share_hold next =
+        is_wanted ? begin(share) : (struct share_hold){.offset = SHARE_HOLD_REMOVED};
     if (propose(share, &next)) {
         share->hold_repeat_ms = share->window.now_ms + REPEAT_MS;
     }
-}
-
-static struct share_hold_facts facts_of(const struct share_partition *share, int64_t now_ms)
-{
-    return (struct share_hold_facts){.start_offset = share_window_start_offset(&share->window),
-                                     .now_ms = now_ms,
-                                     .grace_ms = share->grace_ms,
-                                     .has_fetched = share->has_fetched};
 }
 
 /* Returns NULL unless the hold belongs to the share-partition's present state. */

@@ -83,6 +83,35 @@ static void test_the_hold_of_a_group_without_fetches_ends(void **state)
     assert_false(review(7000, 40, false));
 }
 
+static void test_a_new_hold_takes_up_no_overdue_record(void **state)
+{
+    const struct share_hold ended = {.offset = SHARE_HOLD_ENDED};
+    (void)state;
+    facts.expired_offset = 5;
+    assert_int_equal(share_hold_begin(NULL, 1, &facts).offset, 10);
+    facts.expired_offset = 20;
+    assert_int_equal(share_hold_begin(&ended, 1, &facts).offset, 20);
+    hold = share_hold_begin(NULL, 1, &facts);
+    assert_int_equal(hold.offset, 20);
+    assert_false(review(5000, 20, true));
+    assert_true(review(5001, 0, true)); /* retention.ms was raised in time */
+    assert_int_equal(hold.offset, 10);
+}
+
+static void test_a_reset_does_not_renew_the_grace_period(void **state)
+{
+    (void)state;
+    assert_true(review(5000, 20, false));
+    facts.start_offset = 0;
+    facts.has_fetched = true;
+    facts.now_ms = 5600;
+    hold = share_hold_begin(&hold, 1, &facts);
+    assert_true(hold.offset == 10 && hold.state_epoch == 1);
+    assert_int_equal(share_hold_grace_left_ms(&hold, &facts), GRACE_MS - 600);
+    facts.now_ms = 6000;
+    assert_int_equal(share_hold_begin(&hold, 2, &facts).offset, 20);
+}
+
 static void test_a_note_is_read_whole_or_refused(void **state)
 {
     const struct share_hold written = {1, 2, 3, 4, true};
@@ -111,6 +140,8 @@ int main(void)
         cmocka_unit_test_setup(test_a_group_that_does_its_overdue_records_loses_none, begin),
         cmocka_unit_test_setup(test_a_raised_retention_ends_the_grace_period, begin),
         cmocka_unit_test_setup(test_the_hold_of_a_group_without_fetches_ends, begin),
+        cmocka_unit_test_setup(test_a_new_hold_takes_up_no_overdue_record, begin),
+        cmocka_unit_test_setup(test_a_reset_does_not_renew_the_grace_period, begin),
         cmocka_unit_test(test_a_note_is_read_whole_or_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
