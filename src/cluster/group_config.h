@@ -10,6 +10,7 @@
 #ifndef CLUSTER_GROUP_CONFIG_H
 #define CLUSTER_GROUP_CONFIG_H
 
+#include "cluster/address.h"
 #include "cluster/cluster.h"
 
 enum group_config_key {
@@ -52,11 +53,19 @@ enum {
 /* The row's broker_name is the config that gives the default, if there is one. */
 extern const struct topic_config_row group_config_rows[GROUP_CONFIG_KEYS];
 
+/* The client with whose rights the brokers write the dead letters of a group: the one that has
+ * named their topic, or has turned their copies on. */
+struct group_letter_author {
+    struct wire_string principal; /* empty: none, and no rights are checked */
+    struct cluster_address address;
+};
+
 struct group_config {
     struct wire_string group_id;
     bool is_set[GROUP_CONFIG_KEYS];
     int32_t numbers[GROUP_CONFIG_FIRST_TEXT];
     struct wire_string texts[GROUP_CONFIG_KEYS - GROUP_CONFIG_FIRST_TEXT];
+    struct group_letter_author author; /* in the metadata, a zero byte follows the principal */
 };
 
 /* The defaults and bounds of the numbers in force on a broker (broker/config/group_bounds.h). */
@@ -114,8 +123,10 @@ struct group_config_request {
     const struct cluster_config_alteration *alterations;
     size_t alteration_count;
     bool replaces; /* configs that no alteration names are removed */
-    struct group_config_bounds bounds;
+    const struct group_config_bounds *bounds;
     int64_t wall_ms; /* at which a share group begins that this request configures first */
+    struct group_letter_author client; /* no principal while authorization is off */
+    bool may_write_letters;            /* the client, to the group's present dead-letter topic */
 };
 
 void cluster_plan_alter_group_config(const struct cluster_metadata *metadata,

@@ -79,7 +79,7 @@ static bool take_value(struct altered *altered, enum group_config_key key,
         return false;
     }
     if (!plan_check_value(&row, entry, problem)) {
-        if (!is_text && row.broker_name[0] != '\0') {
+        if (!is_text && (row.broker_name[0] != '\0' || key == GROUP_CONFIG_SHARE_GRACE)) {
             name_bound(&row, entry, problem);
         }
         return false;
@@ -199,11 +199,34 @@ static void settle_start(struct altered *altered, const struct group_config *bef
     }
 }
 
+/* Leaves an author in the config only if the record has to carry one.  A client becomes the author
+ * when it decides where jobs go: it changes the dead-letter topic, or turns copies on.  By naming
+ * the present topic again it takes over only if it may write there, so that an AlterConfigs which
+ * repeats all configs does not stop the letters. */
+static void settle_author(struct altered *altered, const struct group_config *before,
+                          const struct group_config_request *request)
+{
+    const enum group_config_key key = GROUP_CONFIG_DEAD_LETTER_TOPIC;
+    const enum group_config_key copy = GROUP_CONFIG_DEAD_LETTER_COPY;
+    struct group_config *config = &altered->config;
+    struct wire_string topic = group_config_text(config, key);
+    bool takes_over = wire_string_compare(topic, group_config_text(before, key)) != 0 ||
+                      (altered->is_named[key] && request->may_write_letters) ||
+                      group_config_number(config, copy, request->bounds) >
+                          group_config_number(before, copy, request->bounds);
+    if (topic.length == 0 || altered->level < CLUSTER_LEVEL_SAFE_DEFAULTS ||
+        (!takes_over && !altered->is_named[key])) {
+        config->author = (struct group_letter_author){0};
+    } else if (takes_over) {
+        config->author = request->client;
+    }
+}
+
 static bool alter_all(struct altered *altered, const struct group_config *before,
                       const struct group_config_request *request, struct cluster_problem *problem)
 {
     for (size_t i = 0; i < request->alteration_count; i++) {
-        if (!alter(altered, &request->alterations[i], &request->bounds, problem)) {
+        if (!alter(altered, &request->alterations[i], request->bounds, problem)) {
             return false;
         }
     }
@@ -230,12 +253,13 @@ static bool alter_all(struct altered *altered, const struct group_config *before
     if (!names_start && altered->level >= CLUSTER_LEVEL_SAFE_DEFAULTS) {
         settle_start(altered, before, request->wall_ms);
     }
+    settle_author(altered, before, request);
     return check_heartbeat(&altered->config, GROUP_CONFIG_HEARTBEAT_INTERVAL,
-                           GROUP_CONFIG_SESSION_TIMEOUT, &request->bounds, problem) &&
+                           GROUP_CONFIG_SESSION_TIMEOUT, request->bounds, problem) &&
            check_heartbeat(&altered->config, GROUP_CONFIG_SHARE_HEARTBEAT_INTERVAL,
-                           GROUP_CONFIG_SHARE_SESSION_TIMEOUT, &request->bounds, problem) &&
+                           GROUP_CONFIG_SHARE_SESSION_TIMEOUT, request->bounds, problem) &&
            check_heartbeat(&altered->config, GROUP_CONFIG_STREAMS_HEARTBEAT_INTERVAL,
-                           GROUP_CONFIG_STREAMS_SESSION_TIMEOUT, &request->bounds, problem);
+                           GROUP_CONFIG_STREAMS_SESSION_TIMEOUT, request->bounds, problem);
 }
 
 void cluster_plan_alter_group_config(const struct cluster_metadata *metadata,

@@ -97,4 +97,8 @@ void topic_rules_page_print(FILE *out)
           "that nobody could correct.\n\n",
           out);
     print_table(out, checks, TOPIC_CHECKS, writers, TOPIC_WRITERS, check_cell);
+    fputs("\nDead letters have [their own checks](../guides/QUEUES.md#dead-letters) of rights, and "
+          "of "
+          "validated delay targets.\n",
+          out);
 }

@@ -27,6 +27,12 @@ const char *share_obstacle_text(int obstacle)
             "parked records fill the window: mend workers, and run flotilla queue redrive",
         [SHARE_OBSTACLE_LETTER_TOO_LARGE] =
             "dead letters of more than 16 MiB wait: raise max.message.bytes of their topic",
+        [SHARE_OBSTACLE_LETTER_NEEDS_READ] =
+            "dead letters wait: the user who named their topic lacks Read on the topic of the jobs",
+        [SHARE_OBSTACLE_LETTER_NEEDS_WRITE] =
+            "dead letters wait: the user who named their topic lacks Write on it or a delay.target",
+        [SHARE_OBSTACLE_LETTER_TARGET_VALIDATES] =
+            "dead letters wait: choose a topic that forwards to no other topic with validation",
     };
     return obstacle >= 0 && obstacle < SHARE_OBSTACLES ? texts[obstacle]
                                                        : "records wait: see the leader's log";

@@ -11,7 +11,7 @@ import pytest
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
 from conftest import show_logs
 from messages import batch
-from secured import ADMIN, ADMIN_PASSWORD, secure
+from secured import ADMIN, ADMIN_PASSWORD, SaslClient, secure
 from share_consumer import ACCEPT, REJECT, RELEASE, Queue, create_topic
 from shell import Shell
 from test_admin_port import basic
@@ -60,10 +60,11 @@ class Scene:
         assert result.stdout, result.stderr
         return tuple(json.loads(result.stdout)[name] for name in ("sent", "skipped", "repeated"))
 
-    def delay_letters(self, delay_ms):
+    def delay_letters(self, delay_ms, target=None):
         """Makes the dead-letter topic anew, as a delay topic that leads back to the queue's topic."""
         self.cluster.tool("topic", "delete", self.letters.name)
-        create_topic(self.brokers, self.letters.name, configs={CONSENT: "true", "delay.target": self.name, "delay.ms": str(delay_ms)})
+        create_topic(self.brokers, self.letters.name,
+                     configs={CONSENT: "true", "delay.target": target or self.name, "delay.ms": str(delay_ms)})
         self.letters = Queue.existing(self.brokers, self.letters.name)
 
     def reject(self, count):
@@ -321,11 +322,39 @@ def test_each_admin_port_redrives_with_the_rights_of_its_user(make_cluster):
         assert ask(brokers[0], "/v1/redrive", wrong, ann).status == 400
 
 
+def test_letters_wait_for_the_rights_of_the_user_who_named_their_topic(make_cluster):
+    cluster = secure(make_cluster(size=1, authorization="true", offsets_topic_partitions=1, share_topic_partitions=1)).start()
+    sh = Shell(cluster)
+    sh.place["env"] |= {"FLOTILLA_USER": ADMIN, "FLOTILLA_PASSWORD_FILE": "password"}
+    sh("umask 077; cat > password", ADMIN_PASSWORD)
+    with SaslClient(cluster.brokers[1].kafka_port) as client:
+        client.log_in().set_password("ann", ADMIN_PASSWORD)
+    configure = "flotilla queue configure workers share.auto.offset.reset=earliest errors.deadletterqueue.topic.name=dlq.jobs"
+    sh(f"""flotilla topic create jobs payments -p 1 && flotilla topic create dlq.jobs -c {CONSENT}=true -c delay.target=payments &&
+        flotilla acl add ann --allow all --group workers && flotilla acl add ann --allow write --topic dlq.jobs --topic payments &&
+        FLOTILLA_USER=ann {configure}""")
+
+    def passes_after(job, obstacle, remedy):
+        sh(f"flotilla produce jobs -v {job} && flotilla consume jobs --share workers -n 1 --acknowledge reject")
+        cluster.brokers[1].wait_for_log(f"User:ann has configured them, and {obstacle}")
+        right = " ".join(obstacle.split()[:2])
+        wait_for(lambda: right in sh("flotilla queue describe workers -o json 2>&1"), "the obstacle")
+        assert job not in sh("flotilla consume payments -e").split()
+        sh(remedy)
+        wait_for(lambda: job in sh("flotilla consume payments -e").split(), "the letter")
+
+    passes_after("first", "lacks Read on topic jobs", "flotilla acl add ann --allow read --topic jobs")
+    sh("flotilla acl remove ann --allow write --topic dlq.jobs")
+    passes_after("second", "lacks Write on topic dlq.jobs", "flotilla acl add ann --allow write --topic dlq.jobs")
+    sh("flotilla acl remove ann --allow write --topic payments")
+    cluster.kill_and_restart()
+    passes_after("third", "lacks Write on topic payments", configure)
+
+
 def test_letters_that_delay_topics_send_back_are_not_redriven(scene):
     create_topic(scene.brokers, f"{scene.name}.later", configs={"delay.target": scene.name})
-    scene.delay_letters(0)
     for target in (scene.name, f"{scene.name}.later"):
-        scene.cluster.tool("topic", "configure", scene.letters.name, f"delay.target={target}")
+        scene.delay_letters(0, target)
         result = scene.run("redrive")
         assert result.returncode == 1 and "needs no redrive" in result.stderr
         assert scene.run("peek", "--dead-letters").returncode == 0

@@ -9,8 +9,9 @@ from cluster import Cluster, wait_for
 from conftest import show_logs
 from messages import Client, batch
 from restored_loop import back_up, destroy
-from share_consumer import create_topic
+from share_consumer import REJECT, Queue, create_topic
 from stored_schemas import INVALID_RECORD, VALIDATED, ask, delete, framed, produce, record, register
+from test_share_groups import KEYS
 from transactional import Brokers, Producer
 
 NOT_ENOUGH_REPLICAS = 19
@@ -97,6 +98,24 @@ def test_a_delay_topic_demands_the_subjects_of_its_targets(cluster, topic_name, 
         assert faults(produce(brokers, topic, batch([right], compress=compress))) == []
     assert faults(produce(brokers, strict, batch([right, own], compress=compress))) == [0, 1]
     wait_for(lambda: [each.value for each in brokers.records(topic_name)] == [right] * 2, "the delayed records")
+
+
+def test_dead_letters_reach_no_validated_target_but_the_topic_of_their_jobs(make_cluster):
+    cluster = make_cluster(size=1, registry=True, **KEYS).start()
+    brokers = Brokers.of(cluster)
+    validated(cluster, "orders")
+    for target in "orders", "jobs":
+        create_topic(brokers, f"dlq.{target}", configs={"delay.target": target, "errors.deadletterqueue.group.enable": "true"})
+    queue = Queue(brokers, "jobs", errors_deadletterqueue_topic_name="dlq.orders")
+    queue.send(1)
+    cluster.tool("topic", "configure", "jobs", "confluent.value.schema.validation=true")
+    worker = queue.worker()
+    assert worker.take() == [(0, 0, 1)]
+    worker.acknowledge((0, 0, REJECT))
+    cluster.brokers[1].wait_for_log("it forwards to another topic that validates schemas")
+    queue.configure(errors_deadletterqueue_topic_name="dlq.jobs")
+    wait_for(lambda: brokers.read("jobs") == ["job 0"] * 2, "the retry")
+    assert brokers.read("orders") == []
 
 
 def test_the_brokers_own_appends_are_not_validated(cluster):

@@ -10,6 +10,7 @@
 #include "broker/fault/request_faults.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/acl.h"
+#include "cluster/group_config.h"
 
 #include <string.h>
 
@@ -138,6 +139,30 @@ enum wire_error access_check_topic(const struct request *request, enum acl_opera
     struct acl_decision decision = access_decide(request->shard, &question);
     return decision.is_allowed ? WIRE_ERROR_NONE
                                : denial_report(request, &question, decision.reason);
+}
+
+struct group_letter_author access_author_of(const struct request *request)
+{
+    const struct client *client = request->client;
+    if (!client->needs_acls && (client->is_broker || !request->shard->config->authorization)) {
+        return (struct group_letter_author){0};
+    }
+    return (struct group_letter_author){
+        wire_string_from(client->principal),
+        cluster_address_from(client->address.family, client->address.bytes)};
+}
+
+bool access_allows_author(const struct broker_shard *shard,
+                          const struct group_letter_author *author, enum acl_operation operation,
+                          struct wire_string topic)
+{
+    const struct acl_question question = {.principal = author->principal,
+                                          .address = author->address,
+                                          .operation = operation,
+                                          .resource_type = ACL_RESOURCE_TOPIC,
+                                          .resource_name = topic};
+    return author->principal.length == 0 || access_exempts(shard->config, author->principal.data) ||
+           access_decide(shard, &question).is_allowed;
 }
 
 enum wire_error access_check_some_topic(const struct request *request)

@@ -8,15 +8,20 @@
  * the record.  While the topic refuses, the records stay unfinished.  A record that cannot have a
  * letter now lets the others pass.
  *
+ * A letter copies a record from one topic to another.  So before each round, the letters' author
+ * (cluster/group_config.h) must have the rights of a client that made this copy itself.
+ *
  * Locality: the shard of the partition.
  */
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/access/access.h"
 #include "broker/partition/appender.h"
 #include "broker/partition/partition.h"
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
+#include "cluster/group_config.h"
 #include "delay/due.h"
 #include "share/letter.h"
 
@@ -28,6 +33,7 @@
 #define ROUND_BYTES (1 << 20)
 /* Bounds the compression on the shard.  A larger copy needs a topic that takes it uncompressed. */
 #define COPY_BYTES_MAX (16 << 20)
+#define DETAIL_BYTES 768
 #define RETRY_MS 1000
 #define OVERDUE_NS (10 * NS_PER_SECOND)
 
@@ -275,9 +281,52 @@ static void read_ended(struct record_read *read, enum wire_error error)
 
 /* ---- Rounds ---- */
 
+static bool check_right(struct share_partition *share, enum acl_operation operation,
+                        const char *topic)
+{
+    const struct group_letter_author *author =
+        &cluster_group_config(share->shard->metadata, share->group->id)->author;
+    if (access_allows_author(share->shard, author, operation, wire_string_from(topic))) {
+        return true;
+    }
+    char detail[DETAIL_BYTES];
+    snprintf(detail, sizeof detail,
+             "%s has configured them, and lacks %s on topic %s, so grant that, or name the "
+             "dead-letter topic again as another user",
+             author->principal.data, acl_operation_name((int)operation), topic);
+    report(share,
+           operation == ACL_OPERATION_READ ? SHARE_OBSTACLE_LETTER_NEEDS_READ
+                                           : SHARE_OBSTACLE_LETTER_NEEDS_WRITE,
+           detail);
+    return false;
+}
+
+/* Checks the way from the topic of the jobs to the dead-letter topic and all its delay targets.
+ * Letters pass no schema validation, so the only validated target that may get their copies is the
+ * topic that has taken these records before. */
+static bool check_route(struct share_partition *share, const struct cluster_topic *topic,
+                        bool copies_records)
+{
+    const struct partition_spec *spec = partition_spec_of(share->partition);
+    bool is_allowed = check_right(share, ACL_OPERATION_READ, spec->topic) &&
+                      check_right(share, ACL_OPERATION_WRITE, topic->name);
+    struct cluster_delay_walk walk = {.topic = topic};
+    while (is_allowed && cluster_delay_walk_next(share->shard->metadata, &walk)) {
+        const struct cluster_topic *target = walk.topic;
+        if (copies_records && target != NULL && !uuid_equal(&target->id, &spec->topic_id) &&
+            (target->rules.validates_keys || target->rules.validates_values)) {
+            report(share, SHARE_OBSTACLE_LETTER_TARGET_VALIDATES,
+                   "it forwards to another topic that validates schemas, so choose another one");
+            return false;
+        }
+        is_allowed = check_right(share, ACL_OPERATION_WRITE, walk.name);
+    }
+    return is_allowed;
+}
+
 /* As in Kafka, the topic shows by its name and a config that it takes letters. */
 static bool check_topic(struct share_partition *share, struct wire_string name,
-                        const struct cluster_topic *topic)
+                        const struct cluster_topic *topic, bool copies_records)
 {
     size_t length = strlen(LETTER_TOPIC_PREFIX);
     if (name.length < (int32_t)length || memcmp(name.data, LETTER_TOPIC_PREFIX, length) != 0) {
@@ -287,7 +336,7 @@ static bool check_topic(struct share_partition *share, struct wire_string name,
         report(share, SHARE_OBSTACLE_LETTER_TOPIC_MISSING, "create it");
     } else if (!topic_config_boolean(&topic->config, LETTER_TOPIC_CONSENT)) {
         report(share, SHARE_OBSTACLE_LETTER_TOPIC_CONSENT, "set its " LETTER_TOPIC_CONSENT "=true");
-    } else {
+    } else if (check_route(share, topic, copies_records)) {
         return true;
     }
     pause_rounds(share);
@@ -378,9 +427,9 @@ void dead_letters_write(struct share_partition *share)
         return;
     }
     bool writes = configs.rules.give_up == SHARE_GIVE_UP_WRITES_LETTER;
-    bool may_begin =
-        share->window.now_ms >= share->dead_letters_retry_ms &&
-        (writes ? check_topic(share, name, topic) : configs.rules.give_up == SHARE_GIVE_UP_DROPS);
+    bool may_begin = share->window.now_ms >= share->dead_letters_retry_ms &&
+                     (writes ? check_topic(share, name, topic, configs.copies_records)
+                             : configs.rules.give_up == SHARE_GIVE_UP_DROPS);
     struct dead_letters *round = may_begin ? make_round(share) : NULL;
     if (round != NULL && writes) {
         start_round(round, topic, configs.copies_records);

@@ -11,6 +11,7 @@
  *
  * Locality: shard 0.
  */
+#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/audit.h"
 #include "broker/api/topic/config_resource.h"
@@ -144,13 +145,20 @@ static void plan_group(const struct request *request, const struct resource *res
             return;
         }
     }
+    const struct group_config_bounds bounds = group_bounds_of(shard->config);
+    const struct group_letter_author client = access_author_of(request);
+    struct wire_string letter_topic = group_config_text(
+        cluster_group_config(shard->metadata, resource->name), GROUP_CONFIG_DEAD_LETTER_TOPIC);
     const struct group_config_request change = {
         .group_id = resource->name,
         .alterations = resource->alterations,
         .alteration_count = resource->count,
         .replaces = replaces,
-        .bounds = group_bounds_of(shard->config),
+        .bounds = &bounds,
         .wall_ms = io_wall_ms(shard->loop),
+        .client = client,
+        .may_write_letters =
+            access_allows_author(shard, &client, ACL_OPERATION_WRITE, letter_topic),
     };
     cluster_plan_alter_group_config(shard->metadata, &change, &plan->record, &plan->problem);
 }

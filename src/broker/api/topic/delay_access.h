@@ -2,9 +2,10 @@
  *
  * delay_access.h -- checks the permissions for records that brokers pass on to another topic.
  *
- * Brokers forward delayed records and dead letters in no client's name.  So a producer needs Write
- * on every target of its delay topic.  A client that names a delay.target or a dead-letter topic
- * needs the same, and Read on an existing topic whose records it sends there.
+ * Brokers forward delayed records in no client's name.  So a producer needs Write on every target
+ * of its delay topic.  A client that names a delay.target or a dead-letter topic needs the same.
+ * Only a mirror topic can change its delay.target, which also needs Read on its records.
+ * share/dead_letters.c checks the rights for dead letters again whenever it writes some.
  *
  * Locality: the shard of the request.
  */
