@@ -102,10 +102,15 @@ static void check_holder(struct queue *queue, const struct job *job, const struc
     }
 }
 
-/* Only the end of a lock gives the same attempt to another worker. */
+/* Only the end of a lock gives the same attempt to another worker.  An inherited lock also ends
+ * when the coordinator knows the group, but not the worker.  A queue with default settings has
+ * such a group, which only the clerk has joined. */
 static void check_inheritance(struct queue *queue, const struct job *job,
                               const struct queue_worker *worker, const struct delivery *next)
 {
+    if (queue->has_defaults) {
+        return;
+    }
     uint64_t asked_ms = job->last.asked_ms < next->asked_ms ? job->last.asked_ms : next->asked_ms;
     if (job->holder != NULL && job->holder != worker && next->count == job->last.count &&
         actor_now_ms(&queue->clerk) < asked_ms + at_least(queue->clerk.plan->queue.lock_ms)) {
