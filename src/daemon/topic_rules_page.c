@@ -24,8 +24,7 @@ static const char *const checks[] = {
     [TOPIC_CHECK_TIMESTAMPS] = "`message.timestamp.before.max.ms` and `after.max.ms`",
     [TOPIC_CHECK_KEYS] = "keys, in a compacted topic",
     [TOPIC_CHECK_SCHEMAS] = "[schema ids](../guides/SCHEMAS.md#validate-records)",
-    [TOPIC_CHECK_DELAY] = "in a delay topic: due times, and sizes, keys, schema ids and the right "
-                          "Write for all its targets",
+    [TOPIC_CHECK_DELAY] = "in a delay topic: due times, and the rules and rights of all targets",
     [TOPIC_CHECK_REPLICAS] = "`min.insync.replicas`, with acks=all",
 };
 
@@ -97,8 +96,7 @@ void topic_rules_page_print(FILE *out)
           "that nobody could correct.\n\n",
           out);
     print_table(out, checks, TOPIC_CHECKS, writers, TOPIC_WRITERS, check_cell);
-    fputs("\nDead letters have [their own checks](../guides/QUEUES.md#dead-letters) of rights, and "
-          "of "
-          "validated delay targets.\n",
+    fputs("\nDead letters have [their own checks](../guides/QUEUES.md#dead-letters) of rights, "
+          "and of validated delay targets.\n",
           out);
 }

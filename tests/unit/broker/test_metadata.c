@@ -568,7 +568,7 @@ static void configs_say_where_they_come_from(void **state)
         assert_true(describe_configs_response_decode(&response, version, &cursor));
         assert_true(wire_expect_end(&cursor));
         assert_int_equal(response.results[0].configs_count,
-                         topic_config_row_count() - 9); /* no own ones */
+                         topic_config_row_count() - 10); /* no own ones */
         assert_int_equal(response.results[1].error_code, WIRE_ERROR_INVALID_REQUEST);
         bool found = false;
         for (int32_t i = 0; i < response.results[0].configs_count; i++) {

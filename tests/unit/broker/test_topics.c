@@ -126,7 +126,7 @@ static void a_topic_is_answered_when_its_groups_have_leaders(void **state)
     assert_int_equal(answer.error_code, WIRE_ERROR_NONE);
     assert_int_equal(answer.num_partitions, 2);
     assert_int_equal(answer.replication_factor, 3);
-    assert_int_equal(answer.configs_count, topic_config_row_count() - 9); /* no own ones */
+    assert_int_equal(answer.configs_count, topic_config_row_count() - 10); /* no own ones */
     assert_false(uuid_is_zero(&answer.topic_id));
     exchange_free(&exchange);
     fixture_close(&fixture);
@@ -204,7 +204,7 @@ static void a_trial_changes_nothing(void **state)
     assert_int_equal(answer.error_code, WIRE_ERROR_NONE);
     assert_int_equal(answer.num_partitions, 2); /* the topic that the request would have created */
     assert_int_equal(answer.replication_factor, 3);
-    assert_int_equal(answer.configs_count, topic_config_row_count() - 9); /* no own ones */
+    assert_int_equal(answer.configs_count, topic_config_row_count() - 10); /* no own ones */
     assert_true(uuid_is_zero(&answer.topic_id));
     assert_false(exists(&fixture, "a"));
     exchange_free(&exchange);
