@@ -27,7 +27,8 @@ bool raft_contradicts_commit(const struct raft *raft, uint64_t index, uint64_t t
 {
     uint64_t our_term = 0;
     if (index > known_commit(raft)) {
-        return raft_term_at(raft, known_commit(raft), &our_term) && our_term > term;
+        (void)raft_term_at(raft, known_commit(raft), &our_term);
+        return our_term > term;
     }
     return raft_term_at(raft, index, &our_term) && our_term != term;
 }

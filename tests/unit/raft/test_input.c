@@ -110,6 +110,9 @@ static void append_that_contradicts_committed_entries_is_reported(void **state)
     uint64_t term = 0;
     assert_true(raft_term_at(raft, 10, &term));
     assert_int_equal(term, 3);
+    assert_true(raft_contradicts_commit(raft, 2, 2));
+    raft_prefix_dropped(raft, 6);
+    assert_false(raft_contradicts_commit(raft, 2, 2)); /* the entry's term is forgotten */
     raft_free(raft);
 }
 
