@@ -16,9 +16,12 @@ add_project_arguments(compiler.get_supported_arguments([
 languages = ['c', 'cpp']
 add_project_arguments(compiler.get_supported_arguments([
   '-fstack-protector-strong', '-fstack-clash-protection', '-fcf-protection=full',
-  '-ftrivial-auto-var-init=zero', '-fno-delete-null-pointer-checks', '-fno-strict-overflow',
-  '-fno-strict-aliasing', '-fno-common',
+  '-fno-delete-null-pointer-checks', '-fno-strict-overflow', '-fno-strict-aliasing', '-fno-common',
 ]), language: languages)
+# With this option an older gcc zeroes live bytes of a struct whose padding follows an array of structs (gcc bug 115527).
+if compiler.get_id() != 'gcc' or compiler.version().version_compare('>=14.2')
+  add_project_arguments(compiler.get_supported_arguments('-ftrivial-auto-var-init=zero'), language: languages)
+endif
 if get_option('optimization') != '0' and get_option('b_sanitize') == 'none'
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=3', language: languages)
 endif
