@@ -7,6 +7,7 @@
 #include "base/trace.h"
 #include "broker/state/data_directory.h"
 #include "io/file.h"
+#include "io/process.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -76,10 +77,26 @@ static bool stop_listing(const char *name, void *context)
     return false;
 }
 
-bool first_start_is_past_or_allowed(const char *path, char *error, size_t error_size)
+static bool is_of_earlier_boot(const char *mark)
+{
+    char boot[IO_BOOT_ID_BYTES];
+    struct buf *content = NULL;
+    bool is_earlier = io_process_boot_id(boot) && io_path_read(mark, sizeof boot, &content) == 0 &&
+                      content->length_bytes == sizeof boot &&
+                      memcmp(content->data, boot, sizeof boot) != 0;
+    buf_release(content);
+    return is_earlier;
+}
+
+static bool is_allowed(const char *path)
 {
     char mark[PATH_MAX];
-    if (data_directory_is_used(path) || (path_of(mark, path, MARK_NAME) && io_path_exists(mark))) {
+    return path_of(mark, path, MARK_NAME) && io_path_exists(mark) && !is_of_earlier_boot(mark);
+}
+
+bool first_start_is_past_or_allowed(const char *path, char *error, size_t error_size)
+{
+    if (data_directory_is_used(path) || is_allowed(path)) {
         return true;
     }
     int result = io_directory_list(path, stop_listing, NULL);
@@ -89,7 +106,8 @@ bool first_start_is_past_or_allowed(const char *path, char *error, size_t error_
     }
     snprintf(error, error_size,
              "data directory %s is empty or missing: if its disk is not mounted, mount it; if this "
-             "is a new broker or a new disk, run flotillad once with the same config and --init",
+             "is a new broker or a new disk, run flotillad once with the same config and --init, "
+             "which holds until the machine reboots",
              path);
     return false;
 }
@@ -105,7 +123,9 @@ enum first_start_result first_start_allow(const char *path, char *error, size_t 
     }
     int result = path_of(mark, path, MARK_NAME) ? io_directory_make(path) : -ENAMETOOLONG;
     result = result != 0 ? result : sync_name(path);
-    result = result != 0 ? result : io_path_replace(mark, "", 0);
+    char boot[IO_BOOT_ID_BYTES] = "";
+    size_t boot_bytes = io_process_boot_id(boot) ? sizeof boot : 0;
+    result = result != 0 ? result : io_path_replace(mark, boot, boot_bytes);
     if (result != 0) {
         snprintf(error, error_size, "cannot make data directory %s: %s", path, strerror(-result));
     }

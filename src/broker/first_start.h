@@ -3,9 +3,12 @@
  * first_start.h -- decides whether a broker may start in an empty data directory.
  *
  * An empty directory may be a new disk, or the mount point of a disk that is not mounted.  Only the
- * operator knows which, and says so with `flotillad --init`.  The command leaves the empty file
+ * operator knows which, and says so with `flotillad --init`.  The command leaves the file
  * `first-start` in the directory, and the first start removes it.  The file names no broker or
  * cluster, so the config may still change in between.
+ *
+ * The file holds the kernel's boot id, and counts only until the next boot.  Otherwise a disk that
+ * is mounted over it would keep it valid, for the day on which that mount fails.
  *
  * Locality: the main thread, before the shards run.  Every false or failed result leaves a message
  * in error.

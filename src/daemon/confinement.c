@@ -6,6 +6,7 @@
 #include "daemon/confinement.h"
 
 #include "io/file.h"
+#include "io/process.h"
 #include "io/sandbox.h"
 #include "io/store.h"
 
@@ -41,6 +42,7 @@ static void allow_system(struct io_sandbox_paths *paths)
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
         io_sandbox_allow(paths, places[i], IO_SANDBOX_READ);
     }
+    io_sandbox_allow(paths, IO_BOOT_ID_PATH, IO_SANDBOX_READ);
     io_sandbox_allow_replaceable(paths, "/etc/resolv.conf");      /* often a link into /run */
     io_sandbox_allow(paths, "/proc/self/task", IO_SANDBOX_WRITE); /* for the names of threads */
 }

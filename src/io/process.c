@@ -54,6 +54,17 @@ uint64_t io_process_take_memory_peak(void)
     return memory_use_take_peak();
 }
 
+bool io_process_boot_id(char id[IO_BOOT_ID_BYTES])
+{
+    int descriptor = open(IO_BOOT_ID_PATH, O_RDONLY | O_CLOEXEC);
+    if (descriptor < 0) {
+        return false;
+    }
+    bool is_read = read(descriptor, id, IO_BOOT_ID_BYTES) == IO_BOOT_ID_BYTES;
+    close(descriptor);
+    return is_read;
+}
+
 _Noreturn void io_process_end(int status)
 {
     _Exit(status);

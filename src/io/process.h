@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * process.h -- the process: its limit of open files, and its end.
+ * process.h -- the process: its limit of open files, the boot that it runs in, and its end.
  *
  * Locality: any thread.
  */
 #ifndef IO_PROCESS_H
 #define IO_PROCESS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* Returns the limit of open descriptors (ulimit -n); UINT32_MAX: no limit. */
@@ -25,6 +26,12 @@ void io_process_trim_memory(void);
  * this.
  */
 uint64_t io_process_take_memory_peak(void);
+
+#define IO_BOOT_ID_PATH "/proc/sys/kernel/random/boot_id"
+#define IO_BOOT_ID_BYTES 36
+
+/* Fills in the text that the kernel draws at each boot.  Returns false where /proc hides it. */
+bool io_process_boot_id(char id[IO_BOOT_ID_BYTES]);
 
 /* Ends the process at once: no exit handler runs, and queued data is neither sent nor written. */
 _Noreturn void io_process_end(int status);

@@ -4,6 +4,7 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
+import uuid
 
 import pytest
 import stalls
@@ -60,6 +61,20 @@ def test_init_allows_one_first_start_whose_config_may_still_change(make_cluster)
         (broker.directory / name).unlink()
     shutil.rmtree(broker.directory / "groups")
     check_refusal(broker)
+
+
+def test_a_permission_that_a_mount_has_hidden_ends_with_the_boot(make_cluster):
+    cluster = make_cluster(size=1, tls=False)
+    broker = cluster.brokers[1]
+    broker.initializes = False
+    assert broker.init().returncode == 0
+    mark = broker.directory / "first-start"
+    assert mark.read_text() == pathlib.Path("/proc/sys/kernel/random/boot_id").read_text().strip()
+    mark.write_text(str(uuid.uuid4()))
+    broker.log_path.touch()
+    check_refusal(broker)
+    assert broker.init().returncode == 0
+    cluster.start()
 
 
 def test_init_changes_nothing_in_a_used_directory(make_cluster):

@@ -165,6 +165,12 @@ _Noreturn void process_end_here(enum sim_end end, const char *reason)
     longjmp(world->turn_exit, 1);
 }
 
+bool io_process_boot_id(char id[IO_BOOT_ID_BYTES])
+{
+    (void)id;
+    return false;
+}
+
 /* The world does not run out of descriptors. */
 uint32_t io_process_descriptors_max(void)
 {
