@@ -11,6 +11,7 @@
 #include "base/buf.h"
 #include "wire/batch.h"
 #include "wire/compress.h"
+#include "wire/record_summary.h"
 
 enum {
     PLACE_LENGTH = 8,
@@ -56,6 +57,7 @@ struct kept {
     int32_t count;
     int32_t seen;
     int64_t max_timestamp_ms;
+    bool has_undated;
     size_t bytes; /* above KEPT_BYTES_MAX, records lacks some */
 };
 
@@ -68,6 +70,7 @@ static void keep_record(struct kept *kept, const struct wire_record *record)
     if (kept->count == 0 || record->timestamp_ms > kept->max_timestamp_ms) {
         kept->max_timestamp_ms = record->timestamp_ms;
     }
+    kept->has_undated = kept->has_undated || record->timestamp_ms == WIRE_NO_TIMESTAMP;
     kept->count++;
 }
 
@@ -84,7 +87,9 @@ static struct buf *build(const struct wire_batch *batch, struct kept *kept)
     wire_writer_init(&writer, WIRE_BATCH_HEAD_BYTES + body->length_bytes);
     wire_write_raw(&writer, batch->data, WIRE_BATCH_HEAD_BYTES);
     wire_write_raw(&writer, body->data, body->length_bytes);
-    patch_int64(&writer, PLACE_MAX_TIMESTAMP, kept->max_timestamp_ms);
+    if (!kept->has_undated) { /* else the header has its age: see wire_batch_correct_time() */
+        patch_int64(&writer, PLACE_MAX_TIMESTAMP, kept->max_timestamp_ms);
+    }
     wire_patch_int32(&writer, PLACE_RECORD_COUNT, kept->count);
     buf_release(body);
     buf_release(plain);

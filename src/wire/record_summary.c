@@ -47,13 +47,15 @@ enum wire_error wire_batch_summarize(const struct wire_batch *batch, size_t unpa
 }
 
 void wire_batch_correct_time(struct wire_batch *batch, uint8_t *data,
-                             const struct wire_record_summary *summary)
+                             const struct wire_record_summary *summary, int64_t now_ms)
 {
+    bool is_mixed = summary->has_undated && summary->latest_ms > WIRE_NO_TIMESTAMP;
+    int64_t latest_ms = is_mixed && now_ms > summary->latest_ms ? now_ms : summary->latest_ms;
     if (summary->record_count == 0 || wire_batch_is_log_append_time(batch) ||
-        batch->max_timestamp == summary->latest_ms) {
+        batch->max_timestamp == latest_ms) {
         return;
     }
-    big_endian_put(data + PLACE_MAX_TIMESTAMP, (uint64_t)summary->latest_ms, 8);
+    big_endian_put(data + PLACE_MAX_TIMESTAMP, (uint64_t)latest_ms, 8);
     wire_batch_write_crc(data, batch->total_bytes);
     (void)wire_batch_read(batch, data, batch->total_bytes);
 }

@@ -48,8 +48,10 @@ enum wire_error wire_batch_summarize(const struct wire_batch *batch, size_t unpa
                                      struct wire_record_summary *summary, const char **reason);
 
 /* Writes the largest timestamp of the summary into the header at data and into *batch, with a new
- * checksum.  Does nothing when the header is right, the batch is empty or has LogAppendTime. */
+ * checksum.  Does nothing when the header is right, the batch is empty or has LogAppendTime.
+ * A record without a timestamp counts as of now_ms if others have one, because retention goes by
+ * the header and would delete it with its old neighbours. */
 void wire_batch_correct_time(struct wire_batch *batch, uint8_t *data,
-                             const struct wire_record_summary *summary);
+                             const struct wire_record_summary *summary, int64_t now_ms);
 
 #endif

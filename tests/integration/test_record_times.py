@@ -86,9 +86,12 @@ def test_the_bounds_of_timestamps_hold_for_every_record(cluster, compress):
         assert send(topic, claiming(batch("ab", step_ms=step_ms, compress=compress), now_ms())) == INVALID_TIMESTAMP
 
 
-def test_a_batch_is_refused_if_only_some_records_have_a_timestamp(cluster):
-    topic = Topic(cluster, "half-dated", {})
-    assert send(topic, batch(["undated", "old"], first_timestamp=-1, step_ms=1000)) == INVALID_TIMESTAMP
+def test_a_record_without_a_timestamp_does_not_expire_with_its_old_neighbour(cluster):
+    topic = Topic(cluster, "half-dated", {"retention.ms": str(HOUR_MS)})
+    succeed(send(topic, batch(["undated", "old"], first_timestamp=-1, step_ms=1000)))
+    let_retention_pass(cluster)
+    assert topic.read() == ["undated", "old"]
+    assert [topic.find(timestamp)["offset"] for timestamp in (999, 1000, MAX_TIMESTAMP)] == [1, -1, 1]
 
 
 def test_a_search_skips_deleted_records(cluster):

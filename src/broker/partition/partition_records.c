@@ -114,7 +114,8 @@ enum wire_error partition_read_records(const struct partition *partition, struct
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
-    wire_batch_correct_time(&item->batch, item->data, &item->summary);
+    wire_batch_correct_time(&item->batch, item->data, &item->summary,
+                            io_wall_ms(partition->shard->loop));
     return recompress(rules, item, message);
 }
 
@@ -186,15 +187,8 @@ enum wire_error partition_check_records(const struct partition *partition,
         *message = "The topic is compacted, so every record needs a key.";
         return WIRE_ERROR_INVALID_RECORD;
     }
-    if (!is_bound(item, TOPIC_CHECK_TIMESTAMPS) || rules->log_append_time) {
-        return WIRE_ERROR_NONE;
-    }
-    /* Retention goes by the batch's header, so the undated record would expire with the others. */
-    if (item->summary.has_undated && item->summary.latest_ms > WIRE_NO_TIMESTAMP) {
-        *message = "The batch mixes records with and without a timestamp.";
-        return WIRE_ERROR_INVALID_TIMESTAMP;
-    }
-    if (!timestamps_are_in_bounds(rules, &item->summary, io_wall_ms(partition->shard->loop))) {
+    if (is_bound(item, TOPIC_CHECK_TIMESTAMPS) && !rules->log_append_time &&
+        !timestamps_are_in_bounds(rules, &item->summary, io_wall_ms(partition->shard->loop))) {
         *message = "A timestamp is outside what message.timestamp.before.max.ms and "
                    "message.timestamp.after.max.ms allow.";
         return WIRE_ERROR_INVALID_TIMESTAMP;

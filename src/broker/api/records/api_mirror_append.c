@@ -115,11 +115,13 @@ static const struct cluster_topic *find_mirror(const struct request *request,
 struct time_correction {
     struct io_work work;
     struct scatter *scatter;
+    int64_t now_ms;
 };
 
 static void correct_times(struct io_work *work)
 {
-    const struct scatter *scatter = container_of(work, struct time_correction, work)->scatter;
+    const struct time_correction *correction = container_of(work, struct time_correction, work);
+    const struct scatter *scatter = correction->scatter;
     struct mirror_item *items = scatter->items;
     for (uint32_t i = 0; i < scatter->count; i++) {
         struct mirror_item *item = &items[i];
@@ -130,7 +132,7 @@ static void correct_times(struct io_work *work)
             const char *reason = NULL;
             struct wire_record_summary summary = wire_record_summary_new(NULL);
             if (wire_batch_summarize(&batch, SIZE_MAX, &summary, &reason) == WIRE_ERROR_NONE) {
-                wire_batch_correct_time(&batch, item->batches + at, &summary);
+                wire_batch_correct_time(&batch, item->batches + at, &summary, correction->now_ms);
             }
         }
     }
@@ -168,8 +170,9 @@ void api_mirror_append(struct request *request, struct mirror_append_request *bo
     scatter->deadline_ns = request->received_ns + (wait_ms > 0 ? (uint64_t)wait_ms * NS_PER_MS : 0);
     struct time_correction *correction = request_allocate(request, 1, sizeof *correction);
     if (correction != NULL) {
-        *correction =
-            (struct time_correction){{.run = correct_times, .done = send_corrected}, scatter};
+        *correction = (struct time_correction){{.run = correct_times, .done = send_corrected},
+                                               scatter,
+                                               io_wall_ms(request->shard->loop)};
         list_node_init(&correction->work.node);
         io_work_submit(request->shard->loop, &correction->work);
     }
