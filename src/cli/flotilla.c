@@ -3,6 +3,7 @@
  * flotilla.c -- the command-line tool's main: finds the row of the command and runs it.
  */
 #include "base/hash.h"
+#include "base/standard_streams.h"
 #include "base/version.h"
 #include "cli/client/admin_client.h"
 #include "cli/command/command_table.h"
@@ -12,6 +13,7 @@
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -102,6 +104,7 @@ static int obey(const struct command_line *line)
 
 int main(int count, char **arguments)
 {
+    standard_streams_fill(O_PATH);
     struct hash_secret secret;
     if (getentropy(&secret, sizeof secret) ==
         0) { /* otherwise the tool works with a known secret */

@@ -8,6 +8,7 @@
  */
 #include "admin/admin.h"
 #include "base/hash.h"
+#include "base/standard_streams.h"
 #include "base/trace.h"
 #include "base/version.h"
 #include "broker/broker.h"
@@ -50,17 +51,6 @@ static void raise_descriptor_limit(void)
     if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
         limit.rlim_cur = limit.rlim_max;
         setrlimit(RLIMIT_NOFILE, &limit); /* if this fails, the old limit stays */
-    }
-}
-
-/* Opens /dev/null for standard input, output and error if the parent has closed them.  Otherwise
- * the next file would get the free number, and messages would be written into that file. */
-static void fill_standard_descriptors(void)
-{
-    for (int descriptor = STDIN_FILENO; descriptor <= STDERR_FILENO; descriptor++) {
-        if (fcntl(descriptor, F_GETFD) < 0 && errno == EBADF) {
-            (void)open("/dev/null", O_RDWR); /* open() returns the lowest free number: this one */
-        }
     }
 }
 
@@ -293,7 +283,7 @@ int main(int count, char **arguments)
         return EXIT_REFUSED;
     }
     hash_install(secret);
-    fill_standard_descriptors();
+    standard_streams_fill(O_RDWR);
     block_signals();
     reap_orphans();
     struct broker_config config;

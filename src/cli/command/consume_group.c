@@ -6,11 +6,19 @@
  * Messages are committed after they were printed, and have left a pipe (output_pipe.h).  So no
  * message is skipped, and the last ones before a kill may be printed twice.
  */
+#include "base/array.h"
+#include "base/memory.h"
 #include "cli/client/kafka_client.h"
 #include "cli/command/consumption.h"
 #include "cli/tool/output.h"
 #include "cli/tool/output_pipe.h"
 #include "cli/tool/progress.h"
+#include "cli/tool/units.h"
+
+#include <string.h>
+
+/* A pause discards the fetched messages, so it begins only when a reader has taken this long. */
+#define SLOW_READER_MS 2000
 
 struct membership {
     struct consumption *consumption;
@@ -18,6 +26,11 @@ struct membership {
     rd_kafka_t *client;
     rd_kafka_topic_partition_list_t *ended; /* partitions whose end was reached */
     bool is_piped;
+    int64_t printed_ms;                      /* when the last message went into the pipe */
+    rd_kafka_topic_partition_list_t *paused; /* while the reader is slow */
+    rd_kafka_message_t **polled;             /* came while the reader was slow; the oldest first */
+    size_t polled_count;
+    size_t polled_capacity;
 };
 
 static bool join(struct membership *membership, const struct topic_list *chosen)
@@ -60,11 +73,62 @@ static void note_end(struct membership *membership, const rd_kafka_message_t *me
     }
 }
 
+/* The group drops a member that does not poll for max.poll.interval.ms.  So the tool pauses its
+ * partitions and polls, while the reader works on a message.  A partition that a rebalance adds
+ * can still deliver a message before the next call pauses it. */
+static void stay_member(void *context)
+{
+    struct membership *membership = context;
+    rd_kafka_topic_partition_list_t *assigned = NULL;
+    if (units_monotonic_ms() - membership->printed_ms < SLOW_READER_MS ||
+        rd_kafka_assignment(membership->client, &assigned) != RD_KAFKA_RESP_ERR_NO_ERROR) {
+        return;
+    }
+    for (int i = 0; i < assigned->cnt; i++) {
+        const rd_kafka_topic_partition_t *at = &assigned->elems[i];
+        if (rd_kafka_topic_partition_list_find(membership->paused, at->topic, at->partition) ==
+            NULL) {
+            rd_kafka_topic_partition_list_add(membership->paused, at->topic, at->partition);
+        }
+    }
+    rd_kafka_pause_partitions(membership->client, assigned);
+    rd_kafka_topic_partition_list_destroy(assigned);
+    rd_kafka_message_t *message = rd_kafka_consumer_poll(membership->client, 0);
+    if (message != NULL) {
+        array_reserve(membership->polled, membership->polled_capacity,
+                      membership->polled_count + 1);
+        membership->polled[membership->polled_count++] = message;
+    }
+}
+
+static bool await_reader(struct membership *membership)
+{
+    membership->printed_ms = units_monotonic_ms();
+    bool is_read = output_pipe_await_reader(stay_member, membership);
+    if (membership->paused->cnt > 0) {
+        rd_kafka_resume_partitions(membership->client, membership->paused);
+        rd_kafka_topic_partition_list_destroy(membership->paused);
+        membership->paused = rd_kafka_topic_partition_list_new(1);
+    }
+    return is_read;
+}
+
+static rd_kafka_message_t *next_message(struct membership *membership)
+{
+    if (membership->polled_count == 0) {
+        return rd_kafka_consumer_poll(membership->client, 200);
+    }
+    rd_kafka_message_t *message = membership->polled[0];
+    memmove(membership->polled, membership->polled + 1,
+            --membership->polled_count * sizeof(rd_kafka_message_t *));
+    return message;
+}
+
 /* Prints a message and marks its offset for the next commit.  Returns false after a message. */
 static bool take(struct membership *membership, const rd_kafka_message_t *message)
 {
     bool is_printed = consume_print(membership->consumption, message);
-    if (membership->is_piped && !output_pipe_await_reader(NULL, NULL)) {
+    if (membership->is_piped && !await_reader(membership)) {
         membership->consumption->count_left = 0; /* the message is unread, and stays uncommitted */
         return true;
     }
@@ -117,11 +181,14 @@ static int take_messages(struct membership *membership)
     int status = TOOL_DONE;
     bool goes_on = true;
     while (goes_on && !progress_is_interrupted() && membership->consumption->count_left != 0) {
-        rd_kafka_message_t *message = rd_kafka_consumer_poll(membership->client, 200);
+        rd_kafka_message_t *message = next_message(membership);
         if (message != NULL) {
             goes_on = handle(membership, message, &status);
             rd_kafka_message_destroy(message);
         }
+    }
+    while (membership->polled_count > 0) {
+        rd_kafka_message_destroy(next_message(membership));
     }
     return status;
 }
@@ -165,6 +232,7 @@ int consume_as_member(struct consumption *consumption, const char *group)
     progress_catch_interrupts();
     membership.is_piped = output_pipe_begin();
     membership.ended = rd_kafka_topic_partition_list_new(1);
+    membership.paused = rd_kafka_topic_partition_list_new(1);
     int status = TOOL_FAILED;
     if (join(&membership, &consumption->choice.topics)) {
         status = take_messages(&membership);
@@ -172,6 +240,8 @@ int consume_as_member(struct consumption *consumption, const char *group)
         status = status == TOOL_DONE ? left : status;
     }
     rd_kafka_topic_partition_list_destroy(membership.ended);
+    rd_kafka_topic_partition_list_destroy(membership.paused);
+    memory_free(membership.polled);
     rd_kafka_destroy(membership.client);
     return output_pipe_end() ? status : TOOL_FAILED;
 }
