@@ -283,9 +283,6 @@ static bool keeps_less(const char *name, const struct topic_config *before,
             return new_limit >= 0 && (old_limit < 0 || new_limit < old_limit);
         }
     }
-    if (strcmp(name, "errors.deadletterqueue.group.enable") == 0) {
-        return topic_config_boolean(before, name); /* see topic_rules_own_default() */
-    }
     return strcmp(name, "cleanup.policy") == 0 &&
            (adds_policy(before, after, "delete") || adds_policy(before, after, "compact"));
 }
@@ -311,6 +308,21 @@ static bool check_resets(const struct topic_config *before, const struct topic_c
     }
     topic_config_clear(&defaults);
     return is_safe;
+}
+
+/* A topic that stops taking dead letters loses its unlimited defaults (topic_rules_own_default()).
+ * They become its own configs, or retention would delete the letters that it holds. */
+static void keep_own_defaults(const struct topic_config *before, struct topic_config *altered)
+{
+    for (size_t i = 0; i < topic_config_row_count(); i++) {
+        const struct topic_config_row *row = topic_config_row(i);
+        const char *value = topic_rules_own_default(before, row);
+        if (value != NULL && topic_rules_own_default(altered, row) == NULL &&
+            topic_config_override_of(before, row) == NULL &&
+            topic_config_override_of(altered, row) == NULL) {
+            topic_config_set(altered, row, value, strlen(value));
+        }
+    }
 }
 
 /* Returns a copy of the values that a broker's configs override; broker_id 0: those of all. */
@@ -343,7 +355,9 @@ void cluster_plan_alter_topic_config(const struct cluster_metadata *metadata, co
     } else {
         topic_config_copy(&altered, &topic->config);
     }
-    if (alter_all(&altered, plan_find_config, alterations, alteration_count, problem) &&
+    bool is_valid = alter_all(&altered, plan_find_config, alterations, alteration_count, problem);
+    keep_own_defaults(&topic->config, &altered);
+    if (is_valid &&
         (!replace ||
          check_resets(&topic->config, &altered, cluster_topic_defaults(metadata), true, problem)) &&
         plan_check_topic_rules(metadata, wire_string_from(topic->name), &altered, problem)) {

@@ -270,6 +270,7 @@ def test_dead_letters_expire_only_by_a_limit_of_their_own_topic(make_cluster):
     pass_days(cluster, 8)
     cluster.tool("topic", "configure", "dlq.jobs", "retention.bytes=100GB")
     resource = {"resource_type": 2, "resource_name": "dlq.jobs"}
+    cluster.tool("topic", "configure", "dlq.jobs", "errors.deadletterqueue.group.enable=false")
     assert first_error(ask(letters, "alter_configs", 2, resources=[
         {**resource, "configs": [{"name": "retention.bytes", "value": "-1"}]}])) == INVALID_CONFIG
     (result,) = ask(letters, "describe_configs", 4, resources=[{**resource, "configuration_keys": ["retention.ms"]}])["results"]
