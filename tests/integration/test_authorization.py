@@ -10,6 +10,7 @@ from messages import ROOT, Client, batch, batches, schema
 from protocol import frame, request
 from rights import (
     ALL,
+    ALTER,
     ALTER_CONFIGS,
     CLUSTER,
     CREATE,
@@ -320,11 +321,29 @@ def test_a_delay_target_needs_the_rights_of_a_client_that_copies_the_records(sit
     assert create() == {DENIAL[TOPIC]}
     site.grant(*own, acl(USER, TOPIC, WRITE, "sink"), acl(USER, TOPIC, WRITE, "leak"))
     assert not create()
-    assert alter("leak") == {DENIAL[TOPIC]}
-    site.grant(*own, acl(USER, TOPIC, READ, "source"), acl(USER, TOPIC, WRITE, "leak"))
+    site.grant(*own, acl(USER, TOPIC, WRITE, "leak"))
     assert not alter("sink")  # no change
     assert alter("other") == {DENIAL[TOPIC]}
     assert alter("leak") == {INVALID_CONFIG}
+
+
+def test_only_a_client_that_may_mirror_gets_the_exemptions_of_a_mirror_topic(site):
+    def create():
+        configs = [{"name": "delay.target", "value": "first"}, {"name": "mirror.source", "value": "x"}]
+        return errors_in(site.user.ask("create_topics", 7, topics=[
+            {"name": "copied", "num_partitions": 1, "replication_factor": 1, "configs": configs}]))
+
+    def redirect():
+        return errors_in(site.user.ask("alter_configs", 2, resources=[
+            {"resource_type": 2, "resource_name": "copied", "configs": [{"name": "delay.target", "value": "second"}]}]))
+
+    own = [acl(USER, TOPIC, CREATE, "copied"), acl(USER, TOPIC, ALTER_CONFIGS, "copied"),
+           acl(USER, TOPIC, WRITE, "first"), acl(USER, TOPIC, WRITE, "second")]
+    for request in create, redirect:
+        site.grant(*own)
+        assert request() == {DENIAL[CLUSTER]}
+        site.grant(*own, acl(USER, CLUSTER, ALTER))
+        assert not request()
 
 
 def test_a_producer_needs_write_on_all_targets_of_a_delay_topic(site):

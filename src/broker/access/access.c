@@ -12,7 +12,10 @@
 #include "cluster/acl.h"
 #include "cluster/group_config.h"
 
+#include <stdio.h>
 #include <string.h>
+
+#define AUTHOR_SEPARATOR " from "
 
 static const struct wire_string cluster_name = {ACL_CLUSTER_NAME, sizeof ACL_CLUSTER_NAME - 1};
 
@@ -141,28 +144,43 @@ enum wire_error access_check_topic(const struct request *request, enum acl_opera
                                : denial_report(request, &question, decision.reason);
 }
 
-struct group_letter_author access_author_of(const struct request *request)
+struct wire_string access_author_of(const struct request *request, char *text, size_t size)
 {
     const struct client *client = request->client;
+    char host[IO_ADDRESS_TEXT_SIZE];
     if (!client->needs_acls && (client->is_broker || !request->shard->config->authorization)) {
-        return (struct group_letter_author){0};
+        return wire_string_from("");
     }
-    return (struct group_letter_author){
-        wire_string_from(client->principal),
-        cluster_address_from(client->address.family, client->address.bytes)};
+    snprintf(text, size, "%s" AUTHOR_SEPARATOR "%s", client->principal,
+             io_address_format_host(&client->address, host));
+    return wire_string_from(text);
 }
 
-bool access_allows_author(const struct broker_shard *shard,
-                          const struct group_letter_author *author, enum acl_operation operation,
-                          struct wire_string topic)
+bool access_allows_author(const struct broker_shard *shard, struct wire_string author,
+                          enum acl_operation operation, struct wire_string topic)
 {
-    const struct acl_question question = {.principal = author->principal,
-                                          .address = author->address,
-                                          .operation = operation,
-                                          .resource_type = ACL_RESOURCE_TOPIC,
-                                          .resource_name = topic};
-    return author->principal.length == 0 || access_exempts(shard->config, author->principal.data) ||
+    char principal[GROUP_CONFIG_TEXT_BYTES_MAX + 1];
+    struct acl_question question = {
+        .operation = operation, .resource_type = ACL_RESOURCE_TOPIC, .resource_name = topic};
+    snprintf(principal, sizeof principal, "%.*s", author.length, author.data);
+    char *last = NULL; /* a user's name may contain the separator too */
+    for (char *at = principal; (at = strstr(at, AUTHOR_SEPARATOR)) != NULL; at++) {
+        last = at;
+    }
+    if (last != NULL && cluster_address_parse(&question.address,
+                                              wire_string_from(last + strlen(AUTHOR_SEPARATOR)))) {
+        *last = '\0';
+    }
+    question.principal = wire_string_from(principal);
+    return author.length == 0 || access_exempts(shard->config, principal) ||
            access_decide(shard, &question).is_allowed;
+}
+
+bool access_administers(const struct request *request)
+{
+    struct acl_question question = question_about(request, ACCESS_CLUSTER, cluster_name);
+    question.operation = ACL_OPERATION_ALTER;
+    return has_every_permission(request) || access_decide(request->shard, &question).is_allowed;
 }
 
 enum wire_error access_check_some_topic(const struct request *request)

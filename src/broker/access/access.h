@@ -25,7 +25,6 @@
 
 struct broker_config;
 struct broker_shard;
-struct group_letter_author;
 struct request;
 
 #define ACCESS_DENIAL_MESSAGE "Authorization failed: the broker's log names the missing right."
@@ -35,14 +34,16 @@ bool access_exempts(const struct broker_config *config, const char *principal);
 /* Decides by the shard's ACLs and config, for a principal that is not exempt. */
 struct acl_decision access_decide(const struct broker_shard *shard,
                                   const struct acl_question *question);
-/* Returns the sender as the author of dead letters, borrowed from the request.  Returns no author
- * for a broker, and while authorization is off. */
-struct group_letter_author access_author_of(const struct request *request);
+/* Returns the sender as the author of dead letters, such as "User:ann from 10.0.0.1".  Returns an
+ * empty text for a broker, and while authorization is off. */
+struct wire_string access_author_of(const struct request *request, char *text, size_t size);
 /* Decides an operation on a topic by the author's present rights, and neither counts nor logs.
- * Returns true when there is no author. */
-bool access_allows_author(const struct broker_shard *shard,
-                          const struct group_letter_author *author, enum acl_operation operation,
-                          struct wire_string topic);
+ * Returns true for an empty author. */
+bool access_allows_author(const struct broker_shard *shard, struct wire_string author,
+                          enum acl_operation operation, struct wire_string topic);
+/* Returns true when the sender has Alter on the cluster, and so can give itself any right.
+ * Neither counts nor logs. */
+bool access_administers(const struct request *request);
 /* Returns true when ACLs can change the response. */
 bool access_depends_on_acls(const struct request *request);
 

@@ -7,7 +7,6 @@
 #include "base/memory.h"
 #include "broker/access/access.h"
 #include "broker/connection/request.h"
-#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/group_config.h"
 #include "cluster/plan.h"
@@ -34,28 +33,43 @@ static bool may_send_to(const struct request *request, const char *name)
                                                                   strlen(name))) == WIRE_ERROR_NONE;
 }
 
+/* A mirror topic is exempt from the rules for a new delay.target (plan_topic_rules.c), because its
+ * source has checked the records.  So only a client that may mirror can make one or redirect it. */
+static bool check_mirroring(const struct request *request, struct cluster_problem *problem)
+{
+    bool is_allowed = access_administers(request);
+    if (!is_allowed) {
+        plan_refuse(problem, WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED,
+                    "To create a mirror topic or change its delay.target, you need the right Alter "
+                    "on the cluster.");
+    }
+    return is_allowed;
+}
+
 bool delay_access_check(const struct request *request, const struct cluster_topic *topic,
                         const struct topic_config_entry *entry, struct cluster_problem *problem)
 {
-    if (!wire_string_equal((struct wire_string){entry->name, entry->name_length}, "delay.target") ||
-        entry->value_length <= 0) {
+    const struct wire_string name = {entry->name, entry->name_length};
+    if (topic == NULL && wire_string_equal(name, "mirror.source")) {
+        return check_mirroring(request, problem);
+    }
+    if (!wire_string_equal(name, "delay.target") || entry->value_length <= 0) {
         return true;
     }
     const struct topic_config_row *row = topic_config_find(entry->name, (size_t)entry->name_length);
     char *target = topic_config_trimmed(row, entry->value, (size_t)entry->value_length);
-    bool stays = topic != NULL && strcmp(target, topic_config_text(&topic->config, row->name)) == 0;
-    bool is_allowed =
-        stays || *target == '\0' ||
-        (may_send_to(request, target) &&
-         (topic == NULL || access_check_topic(request, ACL_OPERATION_READ,
-                                              topic_place_name(topic)) == WIRE_ERROR_NONE));
+    bool is_new =
+        *target != '\0' &&
+        (topic == NULL || strcmp(target, topic_config_text(&topic->config, row->name)) != 0);
+    bool is_allowed = !is_new || may_send_to(request, target);
     memory_free(target);
     if (!is_allowed) {
-        plan_refuse(problem, WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED,
-                    "delay.target needs the right Write on the target and on the targets behind "
-                    "it, and Read on a topic that exists already.");
+        plan_refuse(
+            problem, WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED,
+            "delay.target needs the right Write on the target and on the targets behind it.");
+        return false;
     }
-    return is_allowed;
+    return !is_new || topic == NULL || !topic->rules.is_mirror || check_mirroring(request, problem);
 }
 
 bool delay_access_check_group(const struct request *request, struct wire_string group_id,
