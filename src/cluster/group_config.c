@@ -18,7 +18,7 @@ static const struct group_config unset;
 struct entry {
     struct ordered_node node; /* first */
     struct group_config config;
-    char bytes[]; /* of the group's id, its texts and its author */
+    char bytes[]; /* of the group's id and its texts */
 };
 
 int32_t group_config_number(const struct group_config *config, enum group_config_key key,
@@ -98,8 +98,7 @@ bool group_configs_can_add(const struct cluster_metadata *metadata,
 static struct entry *entry_new(const struct group_config *config)
 {
     enum { TEXTS = GROUP_CONFIG_KEYS - GROUP_CONFIG_FIRST_TEXT };
-    size_t bytes =
-        wire_string_bytes(config->group_id) + wire_string_bytes(config->author.principal) + 1;
+    size_t bytes = wire_string_bytes(config->group_id);
     for (size_t i = 0; i < TEXTS; i++) {
         bytes += wire_string_bytes(config->texts[i]);
     }
@@ -110,7 +109,6 @@ static struct entry *entry_new(const struct group_config *config)
     for (size_t i = 0; i < TEXTS; i++) {
         entry->config.texts[i] = name_copy(&space, wire_string_or_empty(config->texts[i]));
     }
-    entry->config.author.principal = name_copy(&space, config->author.principal);
     return entry;
 }
 
@@ -152,15 +150,6 @@ void group_config_write(struct wire_writer *writer, const struct group_config *c
             version = CLUSTER_RECORD_GROUP_CONFIG_TEXTS_VERSION;
         }
     }
-    const struct group_letter_author *author = &config->author;
-    if (author->principal.length > 0) {
-        record.author_principal = author->principal;
-        record.author_address =
-            (struct wire_bytes){author->address.bytes, author->address.family == 4   ? 4
-                                                       : author->address.family == 6 ? 16
-                                                                                     : 0};
-        version = CLUSTER_RECORD_GROUP_CONFIG_AUTHOR_VERSION;
-    }
     cluster_record_begin_version(writer, CLUSTER_RECORD_GROUP_CONFIG_CHANGED, version);
     group_config_changed_record_encode(&record, version, writer);
 }
@@ -178,24 +167,7 @@ static bool take_change(struct group_config *config,
         return true;
     }
     config->texts[key - GROUP_CONFIG_FIRST_TEXT] = change->text;
-    if (key == GROUP_CONFIG_DEAD_LETTER_TOPIC) {
-        config->author = (struct group_letter_author){0};
-    }
     return !config->is_set[key] || group_config_text_error(key, change->text) == NULL;
-}
-
-static bool take_author(struct group_config *config,
-                        const struct group_config_changed_record *record)
-{
-    struct wire_bytes address = record->author_address;
-    bool has_address = address.length == 4 || address.length == 16;
-    if (record->author_principal.length > 0) {
-        config->author = (struct group_letter_author){.principal = record->author_principal};
-    }
-    if (has_address) {
-        config->author.address = cluster_address_from(address.length == 4 ? 4 : 6, address.data);
-    }
-    return has_address || address.length <= 0;
 }
 
 bool group_configs_apply(struct cluster_metadata *metadata, struct wire_cursor *cursor,
@@ -212,9 +184,6 @@ bool group_configs_apply(struct cluster_metadata *metadata, struct wire_cursor *
         if (!take_change(&config, &record.changes[i])) {
             return false;
         }
-    }
-    if (!take_author(&config, &record)) {
-        return false;
     }
     if (group_configs_can_add(metadata, &config)) {
         put(metadata, &config);

@@ -10,7 +10,6 @@
 #ifndef CLUSTER_GROUP_CONFIG_H
 #define CLUSTER_GROUP_CONFIG_H
 
-#include "cluster/address.h"
 #include "cluster/cluster.h"
 
 enum group_config_key {
@@ -40,6 +39,7 @@ enum group_config_key {
     GROUP_CONFIG_SHARE_ISOLATION,
     GROUP_CONFIG_SHARE_ORDERING,
     GROUP_CONFIG_SHARE_GIVE_UP,
+    GROUP_CONFIG_DEAD_LETTER_AUTHOR,
     GROUP_CONFIG_KEYS,
 };
 
@@ -47,25 +47,17 @@ enum {
     GROUP_CONFIG_FIRST_TEXT = GROUP_CONFIG_DEAD_LETTER_TOPIC,
     GROUP_CONFIG_GROUPS_MAX = 30000,
     GROUP_CONFIG_ID_BYTES_MAX = 1024,
-    GROUP_CONFIG_TEXT_BYTES_MAX = 255,
+    GROUP_CONFIG_TEXT_BYTES_MAX = 1100, /* for the longest principal with its address */
 };
 
 /* The row's broker_name is the config that gives the default, if there is one. */
 extern const struct topic_config_row group_config_rows[GROUP_CONFIG_KEYS];
-
-/* The client with whose rights the brokers write the dead letters of a group: the one that has
- * named their topic, or has turned their copies on. */
-struct group_letter_author {
-    struct wire_string principal; /* empty: none, and no rights are checked */
-    struct cluster_address address;
-};
 
 struct group_config {
     struct wire_string group_id;
     bool is_set[GROUP_CONFIG_KEYS];
     int32_t numbers[GROUP_CONFIG_FIRST_TEXT];
     struct wire_string texts[GROUP_CONFIG_KEYS - GROUP_CONFIG_FIRST_TEXT];
-    struct group_letter_author author; /* in the metadata, a zero byte follows the principal */
 };
 
 /* The defaults and bounds of the numbers in force on a broker (broker/config/group_bounds.h). */
@@ -125,8 +117,9 @@ struct group_config_request {
     bool replaces; /* configs that no alteration names are removed */
     const struct group_config_bounds *bounds;
     int64_t wall_ms; /* at which a share group begins that this request configures first */
-    struct group_letter_author client; /* no principal while authorization is off */
-    bool may_write_letters;            /* the client, to the group's present dead-letter topic */
+    struct wire_string client; /* as the author of dead letters; empty while authorization is off */
+    bool may_write_letters;    /* the client, to the group's present dead-letter topic */
+    bool may_name_author;      /* the client administers the cluster, like a restore or a mirror */
 };
 
 void cluster_plan_alter_group_config(const struct cluster_metadata *metadata,

@@ -67,6 +67,10 @@ const struct topic_config_row group_config_rows[GROUP_CONFIG_KEYS] = {
      "With key, a record waits until the earlier records of its key are finished."},
     {"share.give.up.action", "", TOPIC_CONFIG_STRING, "park", 0, 0, "park,drop", true,
      "What becomes of a record that is rejected or out of attempts, without a dead-letter topic."},
+    {"errors.deadletterqueue.author", "", TOPIC_CONFIG_STRING, "", 0, 0, "", true,
+     "The client with whose rights the brokers write dead letters, as in `User:ann from 10.0.0.1`. "
+     "The brokers set it to the client that names the dead-letter topic or turns copies on. "
+     "Another value needs Alter on the cluster."},
 };
 
 enum group_config_key group_config_key_of(struct wire_string name)
@@ -80,7 +84,8 @@ enum group_config_key group_config_key_of(struct wire_string name)
 
 int16_t group_config_level(enum group_config_key key)
 {
-    if (key == GROUP_CONFIG_SHARE_GRACE || key == GROUP_CONFIG_SHARE_GIVE_UP) {
+    if (key == GROUP_CONFIG_SHARE_GRACE || key == GROUP_CONFIG_SHARE_GIVE_UP ||
+        key == GROUP_CONFIG_DEAD_LETTER_AUTHOR) {
         return CLUSTER_LEVEL_SAFE_DEFAULTS;
     }
     if (key == GROUP_CONFIG_SHARE_ORDERING) {

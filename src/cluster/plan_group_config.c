@@ -175,21 +175,16 @@ static bool has_queue_configs(const struct group_config *config)
 
 /* A queue begins where it was configured, so it gets the jobs that are written before its first
  * worker starts.  The time is an ordinary value of share.auto.offset.reset, which operators see and
- * back-ups carry.  It comes with the queue's first config and goes with its last one. */
+ * back-ups carry.  It comes with the queue's first config, and stays until a request names it. */
 static void settle_start(struct altered *altered, const struct group_config *before,
                          int64_t wall_ms)
 {
     const enum group_config_key key = GROUP_CONFIG_SHARE_OFFSET_RESET;
     struct group_config *config = &altered->config;
-    if (!has_queue_configs(config)) {
-        if (has_queue_configs(before) && starts_by_timestamp(config)) {
-            altered->is_named[key] = true;
-            config->is_set[key] = false;
-        }
-    } else if (!config->is_set[key] && starts_by_timestamp(before)) {
+    if (!config->is_set[key] && starts_by_timestamp(before)) {
         altered->is_named[key] = false; /* AlterConfigs replaces all configs, but keeps this one */
         config->is_set[key] = true;
-    } else if (!config->is_set[key]) {
+    } else if (!config->is_set[key] && has_queue_configs(config)) {
         char *text = altered->texts[key - GROUP_CONFIG_FIRST_TEXT];
         snprintf(text, GROUP_CONFIG_TEXT_BYTES_MAX, GROUP_OFFSET_RESET_TIMESTAMP_PREFIX "%" PRId64,
                  wall_ms);
@@ -199,27 +194,45 @@ static void settle_start(struct altered *altered, const struct group_config *bef
     }
 }
 
-/* Leaves an author in the config only if the record has to carry one.  A client becomes the author
- * when it decides where jobs go: it changes the dead-letter topic, or turns copies on.  By naming
- * the present topic again it takes over only if it may write there, so that an AlterConfigs which
- * repeats all configs does not stop the letters. */
+/* A client becomes the author of dead letters when it decides where jobs go: it changes the
+ * dead-letter topic, or turns copies on.  By naming the present topic again it takes over only if
+ * it may write there, so that an AlterConfigs which repeats all configs does not stop the letters.
+ *
+ * A record that names the topic also names the author.  Otherwise two requests at once could
+ * combine the topic of one client with the rights of another. */
 static void settle_author(struct altered *altered, const struct group_config *before,
                           const struct group_config_request *request)
 {
-    const enum group_config_key key = GROUP_CONFIG_DEAD_LETTER_TOPIC;
+    const enum group_config_key key = GROUP_CONFIG_DEAD_LETTER_AUTHOR;
+    const enum group_config_key name = GROUP_CONFIG_DEAD_LETTER_TOPIC;
     const enum group_config_key copy = GROUP_CONFIG_DEAD_LETTER_COPY;
     struct group_config *config = &altered->config;
-    struct wire_string topic = group_config_text(config, key);
-    bool takes_over = wire_string_compare(topic, group_config_text(before, key)) != 0 ||
-                      (altered->is_named[key] && request->may_write_letters) ||
+    struct wire_string topic = group_config_text(config, name);
+    bool takes_over = wire_string_compare(topic, group_config_text(before, name)) != 0 ||
+                      (altered->is_named[name] && request->may_write_letters) ||
                       group_config_number(config, copy, request->bounds) >
                           group_config_number(before, copy, request->bounds);
-    if (topic.length == 0 || altered->level < CLUSTER_LEVEL_SAFE_DEFAULTS ||
-        (!takes_over && !altered->is_named[key])) {
-        config->author = (struct group_letter_author){0};
-    } else if (takes_over) {
-        config->author = request->client;
+    struct wire_string author = takes_over ? request->client : group_config_text(before, key);
+    altered->is_named[key] = takes_over || altered->is_named[name];
+    config->is_set[key] = topic.length > 0 && author.length > 0;
+    config->texts[key - GROUP_CONFIG_FIRST_TEXT] = author;
+}
+
+static bool check_author(const struct altered *altered, const struct group_config *before,
+                         const struct group_config_request *request,
+                         struct cluster_problem *problem)
+{
+    const enum group_config_key key = GROUP_CONFIG_DEAD_LETTER_AUTHOR;
+    if (request->may_name_author || !altered->config.is_set[key] ||
+        wire_string_compare(group_config_text(&altered->config, key),
+                            group_config_text(before, key)) == 0) {
+        return true;
     }
+    plan_refuse(problem, WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED,
+                "%s needs the right Alter on the cluster; to become the author, set %s",
+                group_config_rows[key].name,
+                group_config_rows[GROUP_CONFIG_DEAD_LETTER_TOPIC].name);
+    return false;
 }
 
 static bool alter_all(struct altered *altered, const struct group_config *before,
@@ -230,6 +243,11 @@ static bool alter_all(struct altered *altered, const struct group_config *before
             return false;
         }
     }
+    if (!check_author(altered, before, request, problem)) {
+        return false;
+    }
+    bool names_author =
+        request->may_name_author && altered->is_named[GROUP_CONFIG_DEAD_LETTER_AUTHOR];
     bool names_start = altered->is_named[GROUP_CONFIG_SHARE_OFFSET_RESET];
     if (altered->level < CLUSTER_LEVEL_SAFE_DEFAULTS && starts_by_timestamp(&altered->config)) {
         plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
@@ -253,7 +271,9 @@ static bool alter_all(struct altered *altered, const struct group_config *before
     if (!names_start && altered->level >= CLUSTER_LEVEL_SAFE_DEFAULTS) {
         settle_start(altered, before, request->wall_ms);
     }
-    settle_author(altered, before, request);
+    if (!names_author && altered->level >= CLUSTER_LEVEL_SAFE_DEFAULTS) {
+        settle_author(altered, before, request);
+    }
     return check_heartbeat(&altered->config, GROUP_CONFIG_HEARTBEAT_INTERVAL,
                            GROUP_CONFIG_SESSION_TIMEOUT, request->bounds, problem) &&
            check_heartbeat(&altered->config, GROUP_CONFIG_SHARE_HEARTBEAT_INTERVAL,

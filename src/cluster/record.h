@@ -64,8 +64,6 @@ enum cluster_record_place {
 #define CLUSTER_RECORD_BROKER_FOUNDING_ID_VERSION 5
 /* Only for records that set a text, which needs CLUSTER_LEVEL_QUEUES. */
 #define CLUSTER_RECORD_GROUP_CONFIG_TEXTS_VERSION 1
-/* Only for records with an author of dead letters, which needs CLUSTER_LEVEL_SAFE_DEFAULTS. */
-#define CLUSTER_RECORD_GROUP_CONFIG_AUTHOR_VERSION 2
 
 /* Only for records with an explicit assignment, which need CLUSTER_LEVEL_BALANCE. */
 #define CLUSTER_RECORD_EXPLICIT_VERSION 1

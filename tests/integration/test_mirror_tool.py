@@ -464,11 +464,17 @@ def test_both_sides_have_their_own_tls_and_login_and_acls_are_copied(make_cluste
         for grant in grants:
             shell(f"flotilla -P {name} acl add mover --allow {grant}")
     mover = f"flotilla -P new --user mover --password-file {password} mirror"
+    shell("flotilla -P old queue configure readers errors.deadletterqueue.topic.name=dlq.a")
+    shell("flotilla -P new acl add mover --allow describe-configs,alter-configs --group readers")
+    shell("flotilla -P old acl add mover --allow describe-configs --group readers")
     shell("flotilla -P old group reset-offsets readers --topic secret --to 2; flotilla profile set old --user mover")
     refusal = shell.refusal(f"{mover} run --exit --from {clusters['old'].bootstrap}")
     assert "the source" in refusal and "wants TLS" in refusal and "--from-profile" in refusal
     shell(f"{mover} run --exit --from-profile old")
-    assert "reader" not in shell("flotilla -P new acl list")
+    assert "User:reader" not in shell("flotilla -P new acl list")
+    shell(f"flotilla -P old --user {ADMIN} --password-file {password} queue configure readers errors.deadletterqueue.topic.name=dlq.b")
+    shell(f"{mover} run --exit --from-profile old; {mover} verify --from-profile old")
+    clusters["new"].brokers[1].wait_for_log(f"errors.deadletterqueue.author=User:{ADMIN} from 127.0.0.1")
     shell(f"flotilla -P old --user {ADMIN} --password-file {password} topic add-partitions secret --total 2")
     shell(f"{mover} run --exit --acls --from-profile old; {mover} status; {mover} verify --from-profile old")
     assert shell.json("flotilla -P new acl list reader") == shell.json("flotilla -P old acl list reader") != []

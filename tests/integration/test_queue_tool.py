@@ -270,6 +270,27 @@ def test_a_group_commits_only_what_has_left_the_pipe(scene):
     assert scene.brokers.group_offset(f"{scene.name}.readers", scene.name) == 1
 
 
+def test_a_group_skips_nothing_while_it_pauses_for_a_slow_reader(scene):
+    scene.queue.send(20)
+    with contextlib.ExitStack() as stack:
+        process = stack.enter_context(scene.cluster.start_tool("consume", scene.name, "--group", f"{scene.name}.readers", "-e",
+                                                               stdout=subprocess.PIPE))
+        stack.callback(process.kill)
+        assert process.stdout.readline() == b"job 0\n"
+        time.sleep(3)  # the reader's work, above SLOW_READER_MS
+        assert process.stdout.read().decode().splitlines() == [f"job {number}" for number in range(1, 20)]
+        assert process.wait(PATIENCE_SECONDS) == 0
+    assert scene.brokers.group_offset(f"{scene.name}.readers", scene.name) == 20
+
+
+def test_a_closed_output_accepts_and_commits_nothing(scene):
+    scene.queue.send(2)
+    for option in f"--share {scene.name}", f"--group {scene.name}.readers":
+        assert scene.sh.run(f"flotilla consume {scene.name} {option} -n 1 >&-").returncode == 1
+    assert scene.described()["accepted"] == 0
+    assert scene.brokers.group_offset(f"{scene.name}.readers", scene.name) == -1
+
+
 def test_configure_warns_of_an_unfit_dead_letter_topic(scene):
     def warning(topic):
         return scene.cluster.tool("queue", "configure", scene.name, f"errors.deadletterqueue.topic.name={topic}").stderr
@@ -336,7 +357,7 @@ def test_letters_wait_for_the_rights_of_the_user_who_named_their_topic(make_clus
 
     def passes_after(job, obstacle, remedy):
         sh(f"flotilla produce jobs -v {job} && flotilla consume jobs --share workers -n 1 --acknowledge reject")
-        cluster.brokers[1].wait_for_log(f"User:ann has configured them, and {obstacle}")
+        cluster.brokers[1].wait_for_log(f"User:ann from 127.0.0.1 has configured them, and {obstacle}")
         right = " ".join(obstacle.split()[:2])
         wait_for(lambda: right in sh("flotilla queue describe workers -o json 2>&1"), "the obstacle")
         assert job not in sh("flotilla consume payments -e").split()

@@ -331,6 +331,7 @@ def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_pa
     old.tool("acl", "add", ADMIN, "--deny", "all", "--cluster")
     old.tool("quota", "set", "--for-user", ADMIN, "--produce", "1")
     old.tool("produce", "secrets", "-v", "x" * 10000)
+    old.tool("queue", "configure", "workers", "errors.deadletterqueue.topic.name=dlq.jobs")
     back_up(old)
 
     unguarded = make_cluster(**SMALL).start()
@@ -343,6 +344,9 @@ def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_pa
     assert "could take away your rights" in refusal(new, tmp_path / "archive")
     assert not topics_of(new)
     restore(new, tmp_path / "archive", "--brokers", f"127.0.0.1:{port}", "--user", ADMIN, "--password-file", new.directory / "admin.password")
+    (result,) = try_login(port).ask("describe_configs", 4, resources=[
+        {"resource_type": 32, "resource_name": "workers", "configuration_keys": ["errors.deadletterqueue.author"]}])["results"]
+    assert [config["value"] for config in result["configs"]] == ["User:ANONYMOUS from 127.0.0.1"]
     assert not topics_of(new), "the ACL hides the topic"
     for mechanism in HASHES:
         alice = SaslClient(port).log_in("alice", "her password", mechanism)

@@ -284,16 +284,17 @@ static void read_ended(struct record_read *read, enum wire_error error)
 static bool check_right(struct share_partition *share, enum acl_operation operation,
                         const char *topic)
 {
-    const struct group_letter_author *author =
-        &cluster_group_config(share->shard->metadata, share->group->id)->author;
+    struct wire_string author =
+        group_config_text(cluster_group_config(share->shard->metadata, share->group->id),
+                          GROUP_CONFIG_DEAD_LETTER_AUTHOR);
     if (access_allows_author(share->shard, author, operation, wire_string_from(topic))) {
         return true;
     }
     char detail[DETAIL_BYTES];
     snprintf(detail, sizeof detail,
-             "%s has configured them, and lacks %s on topic %s, so grant that, or name the "
+             "%.*s has configured them, and lacks %s on topic %s, so grant that, or name the "
              "dead-letter topic again as another user",
-             author->principal.data, acl_operation_name((int)operation), topic);
+             author.length, author.data, acl_operation_name((int)operation), topic);
     report(share,
            operation == ACL_OPERATION_READ ? SHARE_OBSTACLE_LETTER_NEEDS_READ
                                            : SHARE_OBSTACLE_LETTER_NEEDS_WRITE,

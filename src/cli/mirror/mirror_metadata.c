@@ -157,11 +157,16 @@ static void copy_group_configs(struct mirror *mirror, const char *group, bool ov
             break;
         }
         const json_t *own = json_object_get(ours, name);
-        if (group_config_key_of(wire_string_from(name)) == GROUP_CONFIG_KEYS) {
+        enum group_config_key key = group_config_key_of(wire_string_from(name));
+        /* The author comes last.  Without it, the changes could make the mirror's user the author.
+         */
+        bool is_due = !member_is(own, "value", value) ||
+                      (key == GROUP_CONFIG_DEAD_LETTER_AUTHOR && count > 0);
+        if (key == GROUP_CONFIG_KEYS) {
             mirror_note(mirror,
                         "the config %s of the group %s is left out, because Flotilla lacks it",
                         name, group);
-        } else if (count < GROUP_CONFIG_KEYS && !member_is(own, "value", value) &&
+        } else if (count < GROUP_CONFIG_KEYS && is_due &&
                    (overwrites || !member_is(own, "source", "group"))) {
             changes[count++] = (struct config_change){name, value};
         }

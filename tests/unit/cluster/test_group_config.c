@@ -13,12 +13,14 @@
 
 #define RESET "share.auto.offset.reset"
 #define DEAD_LETTERS "errors.deadletterqueue.topic.name"
+#define AUTHOR "errors.deadletterqueue.author"
 
 static struct group_config_bounds bounds = {{{1, 0, 9}, {20, 10, 60}, {70, 50, 90}}};
 static struct cluster_metadata *metadata;
 static int64_t wall_ms;
-static struct group_letter_author client;
+static struct wire_string client;
 static bool may_write_letters;
+static bool may_name_author;
 
 static void raise_level(int16_t level)
 {
@@ -35,7 +37,8 @@ static int begin(void **state)
     for (int key = GROUP_CONFIG_SESSION_TIMEOUT + 1; key < GROUP_CONFIG_FIRST_TEXT; key++) {
         bounds.of[key] = group_config_row_bound((enum group_config_key)key);
     }
-    client = (struct group_letter_author){0};
+    client = wire_string_from("");
+    may_name_author = false;
     may_write_letters = false;
     metadata = cluster_metadata_new();
     raise_level(CLUSTER_LEVEL_TRANSACTIONS);
@@ -57,8 +60,8 @@ static enum wire_error plan(const char *group, const char *name, const char *val
         {name, (int32_t)strlen(name), value, value != NULL ? (int32_t)strlen(value) : -1},
         value != NULL ? CLUSTER_CONFIG_SET : CLUSTER_CONFIG_DELETE};
     const struct group_config_request request = {
-        wire_string_from(group), &alteration, 1, false, &bounds, wall_ms, client,
-        may_write_letters};
+        wire_string_from(group), &alteration,    1, false, &bounds, wall_ms, client,
+        may_write_letters,       may_name_author};
     struct cluster_problem problem;
     wire_writer_init(record, 64);
     cluster_plan_alter_group_config(metadata, &request, record, &problem);
@@ -140,7 +143,7 @@ static void test_older_levels_store_no_name_of_share_groups(void **state)
     const struct cluster_config_alteration deletion = {{RESET, sizeof RESET - 1, NULL, -1},
                                                        CLUSTER_CONFIG_DELETE};
     const struct group_config_request request = {
-        wire_string_from("a"), &deletion, 1, true, &bounds, 0, client, false};
+        wire_string_from("a"), &deletion, 1, true, &bounds, 0, client, false, false};
     struct cluster_problem problem;
     struct wire_writer record;
     wire_writer_init(&record, 64);
@@ -239,7 +242,7 @@ static void test_a_queue_begins_at_the_time_of_its_first_config(void **state)
     const struct cluster_config_alteration only = {{DEAD_LETTERS, sizeof DEAD_LETTERS - 1, "", 0},
                                                    CLUSTER_CONFIG_SET};
     const struct group_config_request all = {
-        wire_string_from("a"), &only, 1, true, &bounds, wall_ms, client, false};
+        wire_string_from("a"), &only, 1, true, &bounds, wall_ms, client, false, false};
     struct cluster_problem problem;
     struct wire_writer record;
     wire_writer_init(&record, 64);
@@ -247,6 +250,8 @@ static void test_a_queue_begins_at_the_time_of_its_first_config(void **state)
     fixture_apply(metadata, &record);
     assert_start("by_timestamp:1800000000000");
     assert_int_equal(set("a", DEAD_LETTERS, NULL), WIRE_ERROR_NONE);
+    assert_start("by_timestamp:1800000000000");
+    assert_int_equal(set("a", RESET, NULL), WIRE_ERROR_NONE);
     assert_int_equal(cluster_group_config_count(metadata), 1);
     assert_int_equal(set("a", RESET, "latest"), WIRE_ERROR_NONE);
     assert_int_equal(set("a", DEAD_LETTERS, "dlq.jobs"), WIRE_ERROR_NONE);
@@ -257,17 +262,17 @@ static void test_a_queue_begins_at_the_time_of_its_first_config(void **state)
 static void assert_author(const char *principal, const char *name, const char *value,
                           const char *expected)
 {
-    client.principal = wire_string_from(principal);
+    client = wire_string_from(principal);
     assert_int_equal(set("a", name, value), WIRE_ERROR_NONE);
     const struct group_config *config = cluster_group_config(metadata, wire_string_from("a"));
-    assert_true(wire_string_equal(config->author.principal, expected));
+    assert_true(
+        wire_string_equal(group_config_text(config, GROUP_CONFIG_DEAD_LETTER_AUTHOR), expected));
 }
 
 static void test_the_author_of_letters_is_the_client_that_sends_the_jobs_there(void **state)
 {
     const char *copy = "errors.deadletterqueue.copy.record.enable";
     (void)state;
-    assert_true(cluster_address_parse(&client.address, wire_string_from("fd00::1")));
     raise_level(CLUSTER_LEVEL_WITNESSES);
     assert_author("User:ann", DEAD_LETTERS, "dlq.old", "");
     raise_level(CLUSTER_LEVEL_SAFE_DEFAULTS);
@@ -283,8 +288,12 @@ static void test_the_author_of_letters_is_the_client_that_sends_the_jobs_there(v
     assert_true(cluster_snapshot_restore(metadata, content->data, content->length_bytes));
     buf_release(content);
     assert_author("User:bob", SESSION, "70", "User:cy");
-    assert_memory_equal(&cluster_group_config_next(metadata, NULL)->author.address, &client.address,
-                        sizeof client.address);
+    assert_int_equal(set("a", AUTHOR, "User:root"), WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED);
+    assert_int_equal(set("a", AUTHOR, ""), WIRE_ERROR_CLUSTER_AUTHORIZATION_FAILED);
+    assert_author("User:bob", AUTHOR, "User:cy", "User:cy");
+    assert_author("User:bob", AUTHOR, NULL, "User:cy");
+    may_name_author = true;
+    assert_author("User:root", AUTHOR, "User:ann", "User:ann");
     assert_author("User:bob", DEAD_LETTERS, NULL, "");
 }
 

@@ -146,7 +146,8 @@ static void plan_group(const struct request *request, const struct resource *res
         }
     }
     const struct group_config_bounds bounds = group_bounds_of(shard->config);
-    const struct group_letter_author client = access_author_of(request);
+    char text[GROUP_CONFIG_TEXT_BYTES_MAX];
+    const struct wire_string client = access_author_of(request, text, sizeof text);
     struct wire_string letter_topic = group_config_text(
         cluster_group_config(shard->metadata, resource->name), GROUP_CONFIG_DEAD_LETTER_TOPIC);
     const struct group_config_request change = {
@@ -157,8 +158,8 @@ static void plan_group(const struct request *request, const struct resource *res
         .bounds = &bounds,
         .wall_ms = io_wall_ms(shard->loop),
         .client = client,
-        .may_write_letters =
-            access_allows_author(shard, &client, ACL_OPERATION_WRITE, letter_topic),
+        .may_write_letters = access_allows_author(shard, client, ACL_OPERATION_WRITE, letter_topic),
+        .may_name_author = access_administers(request),
     };
     cluster_plan_alter_group_config(shard->metadata, &change, &plan->record, &plan->problem);
 }
