@@ -1,4 +1,6 @@
 """Topics get three replicas where there are three brokers, and internal topics follow the size of the cluster."""
+import socket
+
 import pytest
 
 from cluster import wait_for
@@ -32,16 +34,31 @@ def test_the_default_is_three_or_all_brokers(make_cluster, size):
 
 
 def test_a_cluster_that_is_forming_counts_its_founders(make_cluster):
-    cluster = found(make_cluster(**DEFAULTS))
+    cluster = make_cluster(**DEFAULTS)
     first, second, third = cluster.brokers.values()
-    assert first.stop() == 0
-    name_controllers(cluster, 1, 2, 3)
-    for broker in first, second:
-        broker.start()
-    cluster.wait_until_ready()
-    assert describe(first, "early")["error_code"] == LEADER_NOT_AVAILABLE
+    with socket.socket() as nobody:  # the third broker answers the others, but cannot reach them to register
+        nobody.bind(("127.0.0.1", 0))
+        port = nobody.getsockname()[1]
+        cluster.extra["controllers"] = [f"1@127.0.0.1:{port}", f"2@127.0.0.2:{port}", f"3@127.0.0.1:{third.peer_port}"]
+        third.start()
+        name_controllers(cluster, 1, 2, 3)
+        for broker in first, second:
+            broker.start()
+        wait_for(lambda: first.is_ready() and second.is_ready(), "two founders")
+        assert describe(first, "early")["error_code"] == LEADER_NOT_AVAILABLE
+        third.kill()
     third.start()
     wait_for(lambda: replica_counts(first, "early") == {3}, "three replicas")
+
+
+def test_a_broker_that_names_future_partners_still_creates_topics(make_cluster):
+    cluster = found(make_cluster(**DEFAULTS))
+    first = cluster.brokers[1]
+    assert first.stop() == 0
+    name_controllers(cluster, 1, 2, 3)
+    first.start()
+    cluster.wait_until_ready()
+    wait_for(lambda: replica_counts(first, "early") == {1}, "one replica")
 
 
 @pytest.mark.slow

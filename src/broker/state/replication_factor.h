@@ -15,7 +15,7 @@ struct broker_shard;
 #define REPLICATION_FACTOR_SAFE 3
 
 /* Returns the wanted number, or the number of brokers if that is lower.  A broker that is leaving
- * does not count.  A broker in `controllers` counts even before its first registration, or a topic
+ * does not count.  A founder in `controllers` counts even before its first registration, or a topic
  * of a cluster that is still forming would keep too few replicas. */
 uint32_t replication_factor_possible(const struct broker_shard *shard, uint32_t wanted);
 /* Returns default_replication_factor, or without that key REPLICATION_FACTOR_SAFE if possible. */
