@@ -77,21 +77,18 @@ static bool stop_listing(const char *name, void *context)
     return false;
 }
 
-static bool is_of_earlier_boot(const char *mark)
-{
-    char boot[IO_BOOT_ID_BYTES];
-    struct buf *content = NULL;
-    bool is_earlier = io_process_boot_id(boot) && io_path_read(mark, sizeof boot, &content) == 0 &&
-                      content->length_bytes == sizeof boot &&
-                      memcmp(content->data, boot, sizeof boot) != 0;
-    buf_release(content);
-    return is_earlier;
-}
-
 static bool is_allowed(const char *path)
 {
     char mark[PATH_MAX];
-    return path_of(mark, path, MARK_NAME) && io_path_exists(mark) && !is_of_earlier_boot(mark);
+    char boot[IO_BOOT_ID_BYTES];
+    struct buf *content = NULL;
+    if (!path_of(mark, path, MARK_NAME) || io_path_read(mark, sizeof boot, &content) != 0) {
+        return false;
+    }
+    bool is_of_earlier_boot = io_process_boot_id(boot) && content->length_bytes == sizeof boot &&
+                              memcmp(content->data, boot, sizeof boot) != 0;
+    buf_release(content);
+    return !is_of_earlier_boot;
 }
 
 bool first_start_is_past_or_allowed(const char *path, char *error, size_t error_size)

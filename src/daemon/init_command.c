@@ -12,17 +12,15 @@
 #include <limits.h>
 #include <stdio.h>
 
-/* A directory that root makes would be closed to the broker's user. */
+/* A directory or file that root makes would be closed to the broker's user. */
 static bool become_maker(const struct broker_config *config, char *error, size_t error_size)
 {
     char path[PATH_MAX];
     if (*config->run_as != 0) {
         return confinement_become_user(config, error, error_size);
     }
-    if (!io_path_exists(config->data_directory)) {
-        snprintf(path, sizeof path, "%s", config->data_directory);
-        (void)confinement_become_owner(dirname(path));
-    }
+    snprintf(path, sizeof path, "%s", config->data_directory);
+    (void)confinement_become_owner(io_path_exists(path) ? path : dirname(path));
     return true;
 }
 

@@ -137,6 +137,8 @@ def test_root_makes_the_directory_for_the_owner_of_its_parent():
         shutil.chown(parent, "nobody")
         assert flotillad("--environment", "--init", "--data-directory", f"{parent}/data").returncode == 0
         assert pathlib.Path(parent, "data").owner() == "nobody"
+        assert flotillad("--environment", "--init", "--data-directory", f"{parent}/data").returncode == 0
+        assert pathlib.Path(parent, "data", "first-start").owner() == "nobody"
 
 
 # ---- A disk comes back ----
