@@ -172,7 +172,9 @@ static struct topic_limits limits_of(const struct topic_config *config, const ch
 struct topic_cleanup topic_cleanup_of(const struct topic_config *config)
 {
     return (struct topic_cleanup){limits_of(config, "retention.ms", "retention.bytes"),
-                                  policy_has(config, "compact"), policy_has(config, "delete")};
+                                  policy_has(config, "compact"), policy_has(config, "delete"),
+                                  topic_config_number(config, "min.compaction.lag.ms"),
+                                  topic_config_number(config, "delete.retention.ms")};
 }
 
 static int64_t wider_limit(int64_t one, int64_t other)
@@ -182,10 +184,13 @@ static int64_t wider_limit(int64_t one, int64_t other)
 
 struct topic_cleanup topic_cleanup_common(struct topic_cleanup one, struct topic_cleanup other)
 {
-    return (struct topic_cleanup){{wider_limit(one.retention.ms, other.retention.ms),
-                                   wider_limit(one.retention.bytes, other.retention.bytes)},
-                                  one.compacts && other.compacts,
-                                  one.expires && other.expires};
+    return (struct topic_cleanup){
+        {wider_limit(one.retention.ms, other.retention.ms),
+         wider_limit(one.retention.bytes, other.retention.bytes)},
+        one.compacts && other.compacts,
+        one.expires && other.expires,
+        wider_limit(one.min_compaction_lag_ms, other.min_compaction_lag_ms),
+        wider_limit(one.delete_retention_ms, other.delete_retention_ms)};
 }
 
 static void set_text(struct topic_config *config, const char *name, const char *text)
@@ -213,6 +218,8 @@ bool topic_cleanup_store(struct topic_cleanup cleanup, struct topic_config *conf
     }
     has_changed |= store_limit(config, "retention.ms", cleanup.retention.ms);
     has_changed |= store_limit(config, "retention.bytes", cleanup.retention.bytes);
+    has_changed |= store_limit(config, "min.compaction.lag.ms", cleanup.min_compaction_lag_ms);
+    has_changed |= store_limit(config, "delete.retention.ms", cleanup.delete_retention_ms);
     return has_changed;
 }
 

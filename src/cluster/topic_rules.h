@@ -101,6 +101,8 @@ struct topic_cleanup {
     struct topic_limits retention;
     bool compacts; /* cleanup.policy has "compact" */
     bool expires;  /* cleanup.policy has "delete" */
+    int64_t min_compaction_lag_ms;
+    int64_t delete_retention_ms;
 };
 
 struct topic_cleanup topic_cleanup_of(const struct topic_config *config);

@@ -333,8 +333,11 @@ static void note_lease_terms(struct peer_link *link, const struct peer_ping_resp
     status->asked_ns = link->ping_sent_ns;
     status->controller_index = response->controller_index;
     status->has_cleanup = ping_version(link) >= 6;
-    status->cleanup = (struct topic_cleanup){
-        {response->retention_ms, response->retention_bytes}, response->compacts, response->expires};
+    status->cleanup = (struct topic_cleanup){{response->retention_ms, response->retention_bytes},
+                                             response->compacts,
+                                             response->expires,
+                                             response->min_compaction_lag_ms,
+                                             response->delete_retention_ms};
 }
 
 static bool link_responded(struct peer_dial *dial, const uint8_t *frame, size_t length)

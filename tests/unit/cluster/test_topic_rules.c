@@ -296,14 +296,16 @@ static void a_common_cleanup_removes_only_what_both_remove(void **state)
     assert_false(topic_cleanup_store(own, &config));
     assert_int_equal(config.count, 0);
 
-    const struct topic_cleanup shorter = {{5, 5}, true, true};
+    const struct topic_cleanup shorter = {{5, 5}, true, true, 0, 5};
     assert_false(topic_cleanup_store(topic_cleanup_common(own, shorter), &config));
     assert_false(topic_cleanup_store(topic_cleanup_common(shorter, own), &config));
 
-    const struct topic_cleanup table = {{-1, 5}, true, false};
+    const struct topic_cleanup table = {{-1, 5}, true, false, 7, INT32_MAX};
     assert_true(topic_cleanup_store(topic_cleanup_common(own, table), &config));
     assert_int_equal(topic_config_number(&config, "retention.ms"), -1);
     assert_int_equal(topic_config_number(&config, "retention.bytes"), -1);
+    assert_int_equal(topic_config_number(&config, "min.compaction.lag.ms"), 7);
+    assert_int_equal(topic_config_number(&config, "delete.retention.ms"), INT32_MAX);
     assert_string_equal(topic_config_text(&config, "cleanup.policy"), "");
     topic_config_clear(&config);
 }

@@ -83,5 +83,7 @@ void api_peer_ping(struct request *request, struct peer_ping_request *body)
     response.retention_bytes = cleanup.retention.bytes;
     response.compacts = cleanup.compacts;
     response.expires = cleanup.expires;
+    response.min_compaction_lag_ms = cleanup.min_compaction_lag_ms;
+    response.delete_retention_ms = cleanup.delete_retention_ms;
     peer_ping_respond(request, &response);
 }
