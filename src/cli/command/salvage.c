@@ -32,7 +32,9 @@
 
 struct salvaged_batch {
     struct wire_batch head; /* its data is mapped until the process ends */
-    bool is_visible;        /* to a consumer with read_committed */
+    /* The offset from which a consumer with read_committed sees the batch: its last one, or that of
+     * the marker that commits it.  -1: it is aborted or open. */
+    int64_t visible_offset;
 };
 
 struct salvage {
@@ -92,7 +94,7 @@ static int64_t read_segment(struct salvage *salvage, const char *path)
         at += head.total_bytes;
         offset = head.base_offset + head.last_offset_delta + 1;
         begun_end = offset;
-        if (offset > salvage->from_offset) {
+        if (offset > salvage->from_offset || wire_batch_is_transactional(&head)) {
             array_reserve(salvage->batches, salvage->capacity, salvage->count + 1);
             salvage->batches[salvage->count++] = (struct salvaged_batch){.head = head};
         }
@@ -106,15 +108,12 @@ static bool read_segments(struct salvage *salvage, const glob_t *segments)
 {
     for (size_t i = 0; i < segments->gl_pathc; i++) {
         bool is_last = i + 1 == segments->gl_pathc;
-        int64_t next_offset = is_last ? INT64_MAX : base_offset_of(segments->gl_pathv[i + 1]);
-        int64_t end_offset = next_offset > salvage->from_offset
-                                 ? read_segment(salvage, segments->gl_pathv[i])
-                                 : next_offset;
+        int64_t end_offset = read_segment(salvage, segments->gl_pathv[i]);
         if (end_offset < 0) {
             return false;
         }
         if (!is_last) {
-            report_gap(salvage, end_offset, next_offset);
+            report_gap(salvage, end_offset, base_offset_of(segments->gl_pathv[i + 1]));
         }
     }
     return true;
@@ -124,7 +123,7 @@ static bool read_segments(struct salvage *salvage, const glob_t *segments)
  * backwards.  Returns the number of records that have no marker. */
 static long long find_visible(struct salvage *salvage)
 {
-    struct map next_markers; /* by producer id + 1: the batch, which is_visible if it commits */
+    struct map next_markers; /* by producer id + 1: the batch, which is visible if it commits */
     long long undecided = 0;
     map_init(&next_markers);
     for (size_t i = salvage->count; i-- > 0;) {
@@ -132,15 +131,17 @@ static long long find_visible(struct salvage *salvage)
         uint64_t key = (uint64_t)batch->head.producer_id + 1;
         struct wire_marker marker;
         if (!wire_batch_is_transactional(&batch->head)) {
-            batch->is_visible = true;
+            batch->visible_offset = batch->head.base_offset + batch->head.last_offset_delta;
         } else if (wire_marker_read(&marker, &batch->head)) {
-            batch->is_visible = marker.is_commit;
+            batch->visible_offset = marker.is_commit ? batch->head.base_offset : -1;
             (void)map_take(&next_markers, key);
             map_put(&next_markers, key, batch);
         } else {
             const struct salvaged_batch *next_marker = map_get(&next_markers, key);
-            batch->is_visible = next_marker != NULL && next_marker->is_visible;
-            undecided += next_marker == NULL ? batch->head.record_count : 0;
+            batch->visible_offset = next_marker != NULL ? next_marker->visible_offset : -1;
+            undecided += next_marker == NULL && batch->head.base_offset >= salvage->from_offset
+                             ? batch->head.record_count
+                             : 0;
         }
     }
     map_free(&next_markers);
@@ -200,14 +201,26 @@ static bool print_batch(const struct wire_batch *head, int64_t from_offset)
     return records.error == NULL;
 }
 
+/* A transaction comes whole if its commit is lost, because the partition has probably aborted the
+ * records that it still has. */
 static int print_visible(struct salvage *salvage)
 {
     bool is_whole = !salvage->has_gap;
     long long undecided = find_visible(salvage);
+    long long earlier = 0;
     for (size_t i = 0; i < salvage->count; i++) {
-        if (salvage->batches[i].is_visible) {
-            is_whole &= print_batch(&salvage->batches[i].head, salvage->from_offset);
+        const struct wire_batch *head = &salvage->batches[i].head;
+        bool is_earlier =
+            wire_batch_is_transactional(head) && head->base_offset < salvage->from_offset;
+        if (salvage->batches[i].visible_offset >= salvage->from_offset) {
+            is_whole &= print_batch(head, is_earlier ? 0 : salvage->from_offset);
+            earlier += is_earlier ? head->record_count : 0;
         }
+    }
+    if (earlier > 0) {
+        tool_fail("warning: printed %lld records below offset %lld, whose transactions were "
+                  "committed after it; leave them out if the partition shows them",
+                  earlier, (long long)salvage->from_offset);
     }
     if (undecided > 0) {
         tool_fail("warning: left out %lld records of transactions that were open in this copy",
@@ -263,7 +276,8 @@ const struct tool_command command_salvage = {
     .details =
         "A broker keeps a replica as groups/ID.diverged-N-at-OFFSET when it has committed\n"
         "records that its partition has lost.  The command prints those from OFFSET on, one\n"
-        "JSON object a line, without aborted and open transactions.  It needs no broker.",
+        "JSON object a line, without aborted and open transactions.  A transaction that was\n"
+        "committed from OFFSET on comes whole.  The command needs no broker.",
     .options =
         TOOL_OPTIONS({"--from", 0, "OFFSET", "begin here (default: the offset in the name)"}),
     .examples = TOOL_EXAMPLES("flotilla salvage /var/lib/flotilla/groups/1001.diverged-1-at-4711"),
