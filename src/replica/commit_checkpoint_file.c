@@ -255,6 +255,42 @@ int64_t commit_checkpoint_create(const char *directory, const struct commit_chec
     return result != 0 ? result : (int64_t)entries.count;
 }
 
+static int compare_ids(const void *key, const void *entry)
+{
+    uint64_t id = *(const uint64_t *)key;
+    uint64_t other = ((const struct commit_checkpoint_entry *)entry)->raft_group_id;
+    return id < other ? -1 : id > other;
+}
+
+int64_t commit_checkpoint_forgive(const char *directory,
+                                  const struct commit_checkpoint_owner *owner)
+{
+    uint8_t first_page[COMMIT_CHECKPOINT_PAGE_BYTES] = {0};
+    struct entries entries = {0};
+    struct entries stored = {0};
+    struct buf *content = NULL;
+    encode_head(owner, first_page);
+    int result = commit_checkpoint_read(directory, &content);
+    if (result == 0) {
+        add_stored(&stored, content);
+        result = doubt(&entries, directory);
+    }
+    for (size_t i = 0; result == 0 && entries.count > 0 && i < stored.count; i++) {
+        struct commit_checkpoint_entry *entry =
+            bsearch(&stored.items[i].raft_group_id, entries.items, entries.count, sizeof *entry,
+                    compare_ids);
+        if (entry != NULL) {
+            uint64_t commit = stored.items[i].durable.commit_index;
+            entry->durable = (struct log_durable){.commit_index = commit, .saved_index = commit};
+        }
+    }
+    result = result != 0 ? result : replace(directory, first_page, &entries, 1);
+    buf_release(content);
+    memory_free(stored.items);
+    memory_free(entries.items);
+    return result != 0 ? result : (int64_t)entries.count;
+}
+
 /* new_first_page NULL: the first page stays. */
 static int64_t doubt_stored(const char *directory, const uint8_t *new_first_page)
 {

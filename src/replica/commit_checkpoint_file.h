@@ -39,9 +39,9 @@ struct commit_checkpoint_owner {
 };
 
 struct commit_checkpoint_entry {
-    uint64_t raft_group_id; /* 0: unused */
-    struct log_durable durable;
-    uint64_t snapshot_index; /* of the applier's snapshot; no more than the commit index */
+    uint64_t raft_group_id;     /* 0: unused */
+    struct log_durable durable; /* with term 0 the log may have less: commit_checkpoint_forgive() */
+    uint64_t snapshot_index;    /* of the applier's snapshot; no more than the commit index */
     bool is_in_doubt; /* the replica may have lost more than `durable` shows, and must not vote */
 };
 
@@ -53,6 +53,10 @@ int commit_checkpoint_read_owner(const char *directory, struct commit_checkpoint
  * gets an entry that is in doubt.  Returns the number of entries, or a negative errno. */
 int64_t commit_checkpoint_create(const char *directory, const struct commit_checkpoint_owner *owner,
                                  bool is_in_doubt);
+/* Does the same with is_in_doubt, but keeps the commit indexes of the file, with term 0.  Such an
+ * entry accepts a log that has less, and still keeps a leader from cutting what is committed. */
+int64_t commit_checkpoint_forgive(const char *directory,
+                                  const struct commit_checkpoint_owner *owner);
 /* Puts every entry, and every replica in `groups`, in doubt durably.  Returns the number of
  * entries, or a negative errno. */
 int64_t commit_checkpoint_doubt_all(const char *directory);

@@ -148,7 +148,7 @@ static void open_log(struct replica_open *open, const char *path, bool defers_sy
     require(open->log == NULL);
     struct log_options options = open->log_options;
     options.defers_syncs = defers_syncs;
-    if (open->record.join) {
+    if (open->record.join || options.durable.term == 0) {
         options.durable = (struct log_durable){0}; /* without a vote it may have less */
     }
     int result = log_open(&open->log, open->manager->stream, path, &options, &open->found,

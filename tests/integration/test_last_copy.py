@@ -58,6 +58,9 @@ def test_a_replica_keeps_committed_records_that_its_leader_lacks(make_cluster):
     salvaged = cluster.tool("salvage", kept).stdout
     assert values_of(salvaged) == PRECIOUS
     assert values_of(cluster.tool("salvage", kept, "--from", 0).stdout) == ["first", "second", *PRECIOUS]
+    commit_offset = json.loads(salvaged.splitlines()[-1])["offset"] + 1
+    assert values_of(cluster.tool("salvage", kept, "--from", commit_offset).stdout) == PRECIOUS[-1:]
+    assert not cluster.tool("salvage", kept, "--from", commit_offset + 1).stdout
     cluster.tool("produce", "orders", "--partition", 0, "-i", "json", stdin=salvaged)
     assert cluster.tool("consume", "orders", "--exit").stdout.split() == ["first", "second", "later", *PRECIOUS]
 
@@ -76,6 +79,31 @@ def test_a_replica_keeps_committed_records_that_its_leader_lacks(make_cluster):
     for directory in first.directory.glob("groups/*.diverged-*"):
         shutil.rmtree(directory)
     wait_for(lambda: first.metric("flotilla_diverged_directories") == 0, "the alarm ends")
+
+
+@pytest.mark.slow
+def test_the_last_copy_is_kept_although_its_meta_was_removed(make_cluster):
+    cluster = make_cluster(tls=False, shards=1).start()
+    first, second, third = cluster.brokers.values()
+    cluster.tool("produce", "orders", "-v", "first")
+    wait_for(lambda: cluster.replicas_agree("orders"), "equal replicas")
+    third.kill()
+    second.pause()
+    copy = shutil.copytree(second.directory, cluster.directory / "snapshot")
+    second.process.send_signal(signal.SIGCONT)
+    cluster.tool("produce", "orders", stdin="\n".join(PRECIOUS) + "\n")
+    wait_for(lambda: cluster.replicas_agree("orders"), "the commit on both brokers")
+    second.kill()
+    assert first.stop() == 0
+    put_back(copy, second)
+    second.start()
+    third.start()
+    cluster.wait_until_ready()
+    cluster.tool("produce", "orders", "-v", "later")
+    (first.directory / "meta").unlink()
+    first.start()
+    (kept,) = wait_for(lambda: list(first.directory.glob("groups/1001.diverged-*")), "the replica is kept aside")
+    assert values_of(cluster.tool("salvage", kept).stdout) == PRECIOUS
 
 
 @pytest.mark.slow

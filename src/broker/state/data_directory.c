@@ -497,7 +497,9 @@ static int identity_settle(struct data_directory *directory, const struct identi
     }
     struct commit_checkpoint_owner owner =
         doubt != NULL ? take_new_id(directory, files, fresh_id) : owner_of(directory);
-    int64_t replicas = commit_checkpoint_create(directory->path, &owner, doubt != NULL);
+    int64_t replicas = files->meta != 0 && files->checkpoint == 0
+                           ? commit_checkpoint_forgive(directory->path, &owner)
+                           : commit_checkpoint_create(directory->path, &owner, doubt != NULL);
     directory->is_renewed = replicas > 0;
     if (directory->is_renewed) {
         trace_warn("data directory %s cannot prove that its %" PRId64
