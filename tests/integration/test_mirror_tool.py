@@ -466,7 +466,7 @@ def test_both_sides_have_their_own_tls_and_login_and_acls_are_copied(make_cluste
     mover = f"flotilla -P new --user mover --password-file {password} mirror"
     shell("flotilla -P old queue configure readers errors.deadletterqueue.topic.name=dlq.a")
     shell("flotilla -P new acl add mover --allow describe-configs,alter-configs --group readers")
-    shell("flotilla -P old acl add mover --allow describe-configs --group readers")
+    shell("flotilla -P old acl add mover --allow describe-configs --group readers --cluster")
     shell("flotilla -P old group reset-offsets readers --topic secret --to 2; flotilla profile set old --user mover")
     refusal = shell.refusal(f"{mover} run --exit --from {clusters['old'].bootstrap}")
     assert "the source" in refusal and "wants TLS" in refusal and "--from-profile" in refusal

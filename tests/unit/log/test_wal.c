@@ -536,6 +536,19 @@ static void test_the_generations_stay_while_the_logs_are_away(void **state)
     survive_and_end();
 }
 
+static void test_an_only_copy_waits_for_its_own_folder(void **state)
+{
+    (void)state;
+    crash_with_two_generations();
+    fake_file_put("/data/partial/77/group", "x", 1);
+    assert_int_equal(wal_replay_only_copies("/data", "partial", shard.error, sizeof shard.error),
+                     WAL_LOGS_MISSING);
+    assert_non_null(strstr(shard.error, "put it back"));
+    assert_int_equal(wal_replay_only_copies("/data", "groups", shard.error, sizeof shard.error), 0);
+    start();
+    survive_and_end();
+}
+
 static void test_other_files_are_no_logs(void **state)
 {
     (void)state;
@@ -692,6 +705,7 @@ int main(void)
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_replay),
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_later_creation),
         cmocka_unit_test(test_the_generations_stay_while_the_logs_are_away),
+        cmocka_unit_test(test_an_only_copy_waits_for_its_own_folder),
         cmocka_unit_test(test_other_files_are_no_logs),
         cmocka_unit_test(test_a_replay_leaves_files_of_other_names_alone),
         cmocka_unit_test(test_a_replay_makes_no_record_older),

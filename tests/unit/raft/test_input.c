@@ -110,6 +110,16 @@ static void append_that_contradicts_committed_entries_is_reported(void **state)
     uint64_t term = 0;
     assert_true(raft_term_at(raft, 10, &term));
     assert_int_equal(term, 3);
+    message.index = 10; /* the leader learns that it must go back below the commit index */
+    message.index_term = 2;
+    message.entry_count = 0;
+    struct raft_effects effects;
+    fixture_drain(raft);
+    fixture_receive(raft, message, 3);
+    assert_true(raft_collect(raft, &effects));
+    assert_int_equal(effects.message_count, 1);
+    assert_in_range(effects.messages[0].hint_index, 0, 9);
+    raft_release(raft, &effects);
     assert_true(raft_contradicts_commit(raft, 2, 2));
     raft_prefix_dropped(raft, 6);
     assert_false(raft_contradicts_commit(raft, 2, 2)); /* the entry's term is forgotten */
