@@ -292,7 +292,7 @@ def test_nothing_is_given_up_while_a_majority_is_left(three):
     refused = recover(three, 1, "2,3", "--yes", check=False)  # wrong: both brokers run
     assert refused.returncode == 1 and "nothing is lost here" in refused.stderr
     refused = recover(three, 1, None, "--newest-copy", "--yes", check=False)
-    assert refused.returncode == 1 and "nothing is lost here" in refused.stderr
+    assert refused.returncode == 1 and "follows a leader" in refused.stderr
     produce(three, ["after"])
     wait_for(lambda: all_vote(three), "everybody votes as before")
 

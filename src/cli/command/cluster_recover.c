@@ -290,8 +290,8 @@ static int run_trial(const struct recovery *recovery, struct report *report)
                          report->affected_id, recovery->lost);
     }
     return recovery->is_from_newest
-               ? tool_fail("nothing is lost here: every Raft group of this broker has a leader; a "
-                           "broker without a majority says \"No majority\" in its log")
+               ? tool_fail("every Raft group of this broker follows a leader; if a partition still "
+                           "takes no writes, run this on the broker whose log says \"No majority\"")
                : tool_fail("nothing is lost here: every Raft group of this broker has a leader, or "
                            "a majority without brokers %s; a broker without a majority says \"No "
                            "majority\" in its log",
