@@ -270,17 +270,10 @@ def test_a_group_commits_only_what_has_left_the_pipe(scene):
     assert scene.brokers.group_offset(f"{scene.name}.readers", scene.name) == 1
 
 
-def test_a_group_skips_nothing_while_it_pauses_for_a_slow_reader(scene):
-    scene.queue.send(20)
-    with contextlib.ExitStack() as stack:
-        process = stack.enter_context(scene.cluster.start_tool("consume", scene.name, "--group", f"{scene.name}.readers", "-e",
-                                                               stdout=subprocess.PIPE))
-        stack.callback(process.kill)
-        assert process.stdout.readline() == b"job 0\n"
-        time.sleep(3)  # the reader's work, above SLOW_READER_MS
-        assert process.stdout.read().decode().splitlines() == [f"job {number}" for number in range(1, 20)]
-        assert process.wait(PATIENCE_SECONDS) == 0
-    assert scene.brokers.group_offset(f"{scene.name}.readers", scene.name) == 20
+def test_a_group_that_begins_at_the_end_commits_that_end(scene):
+    scene.queue.send(3)
+    assert scene.sh(f"flotilla consume {scene.name} --group {scene.name}.readers --offset end -e") == ""
+    assert scene.brokers.group_offset(f"{scene.name}.readers", scene.name) == 3
 
 
 def test_a_closed_output_accepts_and_commits_nothing(scene):

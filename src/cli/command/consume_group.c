@@ -6,19 +6,15 @@
  * Messages are committed after they were printed, and have left a pipe (output_pipe.h).  So no
  * message is skipped, and the last ones before a kill may be printed twice.
  */
-#include "base/array.h"
-#include "base/memory.h"
 #include "cli/client/kafka_client.h"
 #include "cli/command/consumption.h"
 #include "cli/tool/output.h"
 #include "cli/tool/output_pipe.h"
 #include "cli/tool/progress.h"
-#include "cli/tool/units.h"
 
-#include <string.h>
-
-/* A pause discards the fetched messages, so it begins only when a reader has taken this long. */
-#define SLOW_READER_MS 2000
+/* The tool does not poll while the reader of its pipe works on a message, and the group would drop
+ * it after max.poll.interval.ms.  This is the largest value that librdkafka takes: a day. */
+#define PIPED_POLL_INTERVAL_MS "86400000"
 
 struct membership {
     struct consumption *consumption;
@@ -26,11 +22,6 @@ struct membership {
     rd_kafka_t *client;
     rd_kafka_topic_partition_list_t *ended; /* partitions whose end was reached */
     bool is_piped;
-    int64_t printed_ms;                      /* when the last message went into the pipe */
-    rd_kafka_topic_partition_list_t *paused; /* while the reader is slow */
-    rd_kafka_message_t **polled;             /* came while the reader was slow; the oldest first */
-    size_t polled_count;
-    size_t polled_capacity;
 };
 
 static bool join(struct membership *membership, const struct topic_list *chosen)
@@ -73,62 +64,11 @@ static void note_end(struct membership *membership, const rd_kafka_message_t *me
     }
 }
 
-/* The group drops a member that does not poll for max.poll.interval.ms.  So the tool pauses its
- * partitions and polls, while the reader works on a message.  A partition that a rebalance adds
- * can still deliver a message before the next call pauses it. */
-static void stay_member(void *context)
-{
-    struct membership *membership = context;
-    rd_kafka_topic_partition_list_t *assigned = NULL;
-    if (units_monotonic_ms() - membership->printed_ms < SLOW_READER_MS ||
-        rd_kafka_assignment(membership->client, &assigned) != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        return;
-    }
-    for (int i = 0; i < assigned->cnt; i++) {
-        const rd_kafka_topic_partition_t *at = &assigned->elems[i];
-        if (rd_kafka_topic_partition_list_find(membership->paused, at->topic, at->partition) ==
-            NULL) {
-            rd_kafka_topic_partition_list_add(membership->paused, at->topic, at->partition);
-        }
-    }
-    rd_kafka_pause_partitions(membership->client, assigned);
-    rd_kafka_topic_partition_list_destroy(assigned);
-    rd_kafka_message_t *message = rd_kafka_consumer_poll(membership->client, 0);
-    if (message != NULL) {
-        array_reserve(membership->polled, membership->polled_capacity,
-                      membership->polled_count + 1);
-        membership->polled[membership->polled_count++] = message;
-    }
-}
-
-static bool await_reader(struct membership *membership)
-{
-    membership->printed_ms = units_monotonic_ms();
-    bool is_read = output_pipe_await_reader(stay_member, membership);
-    if (membership->paused->cnt > 0) {
-        rd_kafka_resume_partitions(membership->client, membership->paused);
-        rd_kafka_topic_partition_list_destroy(membership->paused);
-        membership->paused = rd_kafka_topic_partition_list_new(1);
-    }
-    return is_read;
-}
-
-static rd_kafka_message_t *next_message(struct membership *membership)
-{
-    if (membership->polled_count == 0) {
-        return rd_kafka_consumer_poll(membership->client, 200);
-    }
-    rd_kafka_message_t *message = membership->polled[0];
-    memmove(membership->polled, membership->polled + 1,
-            --membership->polled_count * sizeof(rd_kafka_message_t *));
-    return message;
-}
-
 /* Prints a message and marks its offset for the next commit.  Returns false after a message. */
 static bool take(struct membership *membership, const rd_kafka_message_t *message)
 {
     bool is_printed = consume_print(membership->consumption, message);
-    if (membership->is_piped && !await_reader(membership)) {
+    if (membership->is_piped && !output_pipe_await_reader(NULL, NULL)) {
         membership->consumption->count_left = 0; /* the message is unread, and stays uncommitted */
         return true;
     }
@@ -145,13 +85,17 @@ static bool take(struct membership *membership, const rd_kafka_message_t *messag
 }
 
 /* Marks the markers and aborted records at the end of a partition as read, or they would stay as
- * lag. */
+ * lag.  A group that begins at the end also stores that end.  Otherwise it would begin at a later
+ * end after a rebalance, and skip the messages that have waited for a slow reader. */
 static void store_position(const struct membership *membership, const rd_kafka_message_t *end)
 {
     rd_kafka_topic_partition_list_t *list = rd_kafka_topic_partition_list_new(1);
     rd_kafka_topic_partition_list_add(list, rd_kafka_topic_name(end->rkt), end->partition);
-    if (rd_kafka_position(membership->client, list) == RD_KAFKA_RESP_ERR_NO_ERROR &&
-        list->elems->offset >= 0) {
+    bool is_known = rd_kafka_position(membership->client, list) == RD_KAFKA_RESP_ERR_NO_ERROR;
+    if (list->elems->offset < 0 && membership->consumption->start.kind != POSITION_BEGINNING) {
+        list->elems->offset = end->offset;
+    }
+    if (is_known && list->elems->offset >= 0) {
         rd_kafka_offsets_store(membership->client, list); /* a failure leaves only that lag */
     }
     rd_kafka_topic_partition_list_destroy(list);
@@ -181,14 +125,11 @@ static int take_messages(struct membership *membership)
     int status = TOOL_DONE;
     bool goes_on = true;
     while (goes_on && !progress_is_interrupted() && membership->consumption->count_left != 0) {
-        rd_kafka_message_t *message = next_message(membership);
+        rd_kafka_message_t *message = rd_kafka_consumer_poll(membership->client, 200);
         if (message != NULL) {
             goes_on = handle(membership, message, &status);
             rd_kafka_message_destroy(message);
         }
-    }
-    while (membership->polled_count > 0) {
-        rd_kafka_message_destroy(next_message(membership));
     }
     return status;
 }
@@ -207,6 +148,7 @@ static int leave(struct membership *membership)
 
 int consume_as_member(struct consumption *consumption, const char *group)
 {
+    bool is_piped = output_pipe_begin();
     const char *const set[] = {"group.id",
                                group,
                                "auto.offset.reset",
@@ -216,6 +158,8 @@ int consume_as_member(struct consumption *consumption, const char *group)
                                "false",
                                "enable.partition.eof",
                                "true",
+                               "max.poll.interval.ms",
+                               is_piped ? PIPED_POLL_INTERVAL_MS : "300000",
                                "allow.auto.create.topics",
                                "false",
                                "isolation.level",
@@ -224,15 +168,14 @@ int consume_as_member(struct consumption *consumption, const char *group)
     struct membership membership = {
         .consumption = consumption,
         .group = group,
+        .is_piped = is_piped,
         .client = tool_client(consumption->options, RD_KAFKA_CONSUMER, set, NULL),
     };
     if (membership.client == NULL) {
         return TOOL_FAILED;
     }
     progress_catch_interrupts();
-    membership.is_piped = output_pipe_begin();
     membership.ended = rd_kafka_topic_partition_list_new(1);
-    membership.paused = rd_kafka_topic_partition_list_new(1);
     int status = TOOL_FAILED;
     if (join(&membership, &consumption->choice.topics)) {
         status = take_messages(&membership);
@@ -240,8 +183,6 @@ int consume_as_member(struct consumption *consumption, const char *group)
         status = status == TOOL_DONE ? left : status;
     }
     rd_kafka_topic_partition_list_destroy(membership.ended);
-    rd_kafka_topic_partition_list_destroy(membership.paused);
-    memory_free(membership.polled);
     rd_kafka_destroy(membership.client);
     return output_pipe_end() ? status : TOOL_FAILED;
 }

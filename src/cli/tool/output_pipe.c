@@ -9,6 +9,7 @@
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -22,6 +23,7 @@
 #define PAUSE_NS_MIN 20000
 #define PAUSE_NS_MAX 10000000
 #define KEEP_ALIVE_MS 200
+#define PIPE_BYTES (1 << 20) /* Linux's default limit, and about that of a message */
 
 static struct {
     sighandler_t handler; /* of SIGPIPE, before output_pipe_begin() */
@@ -55,6 +57,8 @@ bool output_pipe_begin(void)
     state.has_begun = state.is_socket || S_ISFIFO(mode);
     if (state.has_begun) {
         state.handler = signal(SIGPIPE, SIG_IGN);
+        /* A message that does not fit blocks the write, during which no lock is renewed. */
+        (void)fcntl(STDOUT_FILENO, F_SETPIPE_SZ, PIPE_BYTES);
     }
     return state.has_begun;
 }
