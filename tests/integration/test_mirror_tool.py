@@ -475,6 +475,12 @@ def test_both_sides_have_their_own_tls_and_login_and_acls_are_copied(make_cluste
     shell(f"flotilla -P old --user {ADMIN} --password-file {password} queue configure readers errors.deadletterqueue.topic.name=dlq.b")
     shell(f"{mover} run --exit --from-profile old; {mover} verify --from-profile old")
     clusters["new"].brokers[1].wait_for_log(f"errors.deadletterqueue.author=User:{ADMIN} from 127.0.0.1")
+    as_admin = f"flotilla -P old --user {ADMIN} --password-file {password}"
+    shell("flotilla -P new acl add mover --deny write --topic dlq.closed")
+    shell(f"{as_admin} queue configure readers errors.deadletterqueue.topic.name=dlq.closed errors.deadletterqueue.author=User:root")
+    assert "errors.deadletterqueue" in shell.refusal(f"{mover} run --exit --from-profile old")
+    assert not clusters["new"].brokers[1].log_has("author=User:root")
+    shell(f"{as_admin} queue configure readers errors.deadletterqueue.topic.name=dlq.b")
     shell(f"flotilla -P old --user {ADMIN} --password-file {password} topic add-partitions secret --total 2")
     shell(f"{mover} run --exit --acls --from-profile old; {mover} status; {mover} verify --from-profile old")
     assert shell.json("flotilla -P new acl list reader") == shell.json("flotilla -P old acl list reader") != []

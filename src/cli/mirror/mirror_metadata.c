@@ -3,6 +3,7 @@
  * mirror_metadata.c -- copies the metadata that belongs to no topic: ACLs, producer ids and configs
  * of groups.
  */
+#include "base/text.h"
 #include "cli/mirror/mirror_steps.h"
 
 #include "cli/client/acl_request.h"
@@ -83,25 +84,40 @@ bool mirror_write_producer_ids(struct mirror *mirror)
 
 /* ---- Configs of groups ---- */
 
-/* The limits of some configs depend on others, but a refused config must not keep the others away.
- */
 static void change_group(struct mirror *mirror, const char *group,
                          const struct config_change *changes, int32_t count)
 {
     struct admin_client *target = mirror->target;
-    const struct wire_string name = wire_string_from(group);
-    if (count > 1 &&
-        configs_change(target, CONFIG_RESOURCE_GROUP, name, changes, count) == WIRE_ERROR_NONE) {
+    int16_t error =
+        configs_change(target, CONFIG_RESOURCE_GROUP, wire_string_from(group), changes, count);
+    if (error != WIRE_ERROR_NONE) {
+        char subject[400];
+        snprintf(subject, sizeof subject, "the config %s of the group %s", changes->name, group);
+        mirror_take_error(mirror, target, subject, error, target->error);
+    }
+}
+
+/* The limits of some configs depend on others, but a refused config must not keep the others away.
+ * Only the configs of dead letters stay together, or the topic of one user could get the rights of
+ * another. */
+static void change_group_in_parts(struct mirror *mirror, const char *group,
+                                  const struct config_change *changes, int32_t count)
+{
+    struct config_change letters[GROUP_CONFIG_KEYS];
+    int32_t letter_count = 0;
+    if (count > 1 && configs_change(mirror->target, CONFIG_RESOURCE_GROUP, wire_string_from(group),
+                                    changes, count) == WIRE_ERROR_NONE) {
         return;
     }
     for (int32_t i = 0; i < count; i++) {
-        int16_t error = configs_change(target, CONFIG_RESOURCE_GROUP, name, &changes[i], 1);
-        if (error != WIRE_ERROR_NONE) {
-            char subject[400];
-            snprintf(subject, sizeof subject, "the config %s of the group %s", changes[i].name,
-                     group);
-            mirror_take_error(mirror, target, subject, error, target->error);
+        if (text_begins_with(changes[i].name, "errors.deadletterqueue.")) {
+            letters[letter_count++] = changes[i];
+        } else {
+            change_group(mirror, group, &changes[i], 1);
         }
+    }
+    if (letter_count > 0) {
+        change_group(mirror, group, letters, letter_count);
     }
 }
 
@@ -172,7 +188,7 @@ static void copy_group_configs(struct mirror *mirror, const char *group, bool ov
         }
     }
     if (mirror_writes(mirror)) {
-        change_group(mirror, group, changes, count);
+        change_group_in_parts(mirror, group, changes, count);
     } else if (count > 0) {
         report_other_config(mirror, group, changes->name);
     }
