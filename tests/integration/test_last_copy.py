@@ -70,6 +70,7 @@ def test_a_replica_keeps_committed_records_that_its_leader_lacks(make_cluster):
     segment.write_bytes(segment.read_bytes().replace(b"second", b"secant"))
     result = cluster.tool("salvage", damaged, "--from", 0, check=False)
     assert (result.returncode, values_of(result.stdout)) == (1, ["first", *PRECIOUS]) and "offsets 1 to 1 " in result.stderr
+    assert cluster.tool("salvage", damaged, "--from", 2, check=False).returncode == 1
 
     first.kill()
     first.start()

@@ -52,12 +52,14 @@ static int64_t base_offset_of(const char *path)
     return strtoll(path + strlen(path) - SEGMENT_NAME_BYTES, NULL, 10);
 }
 
+/* A gap below from_offset counts too, because it may hide a part or the abort of a transaction. */
 static void report_gap(struct salvage *salvage, int64_t first_offset, int64_t end_offset)
 {
-    if (first_offset < end_offset && end_offset > salvage->from_offset) {
+    if (first_offset < end_offset) {
         salvage->has_gap = true;
-        tool_fail("the offsets %lld to %lld are damaged or missing", (long long)first_offset,
-                  (long long)end_offset - 1);
+        tool_fail(
+            "the offsets %lld to %lld are damaged or missing; check any transaction around them",
+            (long long)first_offset, (long long)end_offset - 1);
     }
 }
 
