@@ -14,8 +14,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MARK_NAME "first-start"
-
 static bool path_of(char path[PATH_MAX], const char *directory, const char *name)
 {
     return snprintf(path, PATH_MAX, "%s/%s", directory, name) < PATH_MAX;
@@ -82,7 +80,7 @@ static bool is_allowed(const char *path)
     char mark[PATH_MAX];
     char boot[IO_BOOT_ID_BYTES];
     struct buf *content = NULL;
-    if (!path_of(mark, path, MARK_NAME) || io_path_read(mark, sizeof boot, &content) != 0) {
+    if (!path_of(mark, path, FIRST_START_FILE) || io_path_read(mark, sizeof boot, &content) != 0) {
         return false;
     }
     bool is_of_earlier_boot = io_process_boot_id(boot) && content->length_bytes == sizeof boot &&
@@ -118,7 +116,7 @@ enum first_start_result first_start_allow(const char *path, char *error, size_t 
     if (!first_start_check_place(path, error, error_size)) {
         return FIRST_START_FAILED;
     }
-    int result = path_of(mark, path, MARK_NAME) ? io_directory_make(path) : -ENAMETOOLONG;
+    int result = path_of(mark, path, FIRST_START_FILE) ? io_directory_make(path) : -ENAMETOOLONG;
     result = result != 0 ? result : sync_name(path);
     char boot[IO_BOOT_ID_BYTES] = "";
     size_t boot_bytes = io_process_boot_id(boot) ? sizeof boot : 0;
@@ -132,7 +130,7 @@ enum first_start_result first_start_allow(const char *path, char *error, size_t 
 void first_start_end(const char *path)
 {
     char mark[PATH_MAX];
-    if (path_of(mark, path, MARK_NAME)) {
+    if (path_of(mark, path, FIRST_START_FILE)) {
         (void)io_path_remove(mark); /* a mark that stays means nothing beside `meta` */
     }
 }

@@ -19,6 +19,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#define FIRST_START_FILE "first-start"
+
 enum first_start_result {
     FIRST_START_FAILED,
     FIRST_START_ALLOWED,

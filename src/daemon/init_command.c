@@ -8,9 +8,13 @@
 #include "daemon/confinement.h"
 #include "io/file.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
 
 /* A directory or file that root makes would be closed to the broker's user. */
 static bool become_maker(const struct broker_config *config, char *error, size_t error_size)
@@ -22,6 +26,17 @@ static bool become_maker(const struct broker_config *config, char *error, size_t
     snprintf(path, sizeof path, "%s", config->data_directory);
     (void)confinement_become_owner(io_path_exists(path) ? path : dirname(path));
     return true;
+}
+
+/* The broker's user may reach the directory only through its group, and must read the file too. */
+static void publish_permission(const char *directory)
+{
+    char path[PATH_MAX];
+    snprintf(path, sizeof path, "%s/" FIRST_START_FILE, directory);
+    if (fchmodat(AT_FDCWD, path, 0644, AT_SYMLINK_NOFOLLOW) != 0) {
+        fprintf(stderr, "flotillad: warning: make %s readable for the broker's user: %s\n", path,
+                strerror(errno));
+    }
 }
 
 static bool names_other_controllers(const struct broker_config *config)
@@ -42,6 +57,7 @@ bool init_command_run(const struct broker_config *config)
     } else if (result == FIRST_START_PAST) {
         printf("Data directory %s holds the data of a broker, and stays as it is.\n", path);
     } else {
+        publish_permission(path);
         printf("Data directory %s is prepared. The first start %s.\n", path,
                names_other_controllers(config)
                    ? "joins the cluster of the brokers in controllers, or founds it with them"

@@ -70,6 +70,7 @@ def test_a_permission_that_a_mount_has_hidden_ends_with_the_boot(make_cluster):
     assert broker.init().returncode == 0
     mark = broker.directory / "first-start"
     assert mark.read_text() == pathlib.Path("/proc/sys/kernel/random/boot_id").read_text().strip()
+    assert mark.stat().st_mode & 0o777 == 0o644
     mark.write_text(str(uuid.uuid4()))
     broker.log_path.touch()
     check_refusal(broker)
