@@ -123,7 +123,10 @@ const struct cluster_metadata *rest_metadata(struct cluster_sim *sim)
 static bool is_led(struct cluster_sim *sim, uint64_t raft_group_id)
 {
     struct replica_group_view view;
-    return rest_find_leader(sim, raft_group_id, &view) != 0 && view.commit_index == view.last_index;
+    uint32_t leader = rest_find_leader(sim, raft_group_id, &view);
+    return leader != 0 &&
+           replica_leadership(rest_find_group(sim_host_broker(sim->hosts[leader]), raft_group_id))
+               .is_leader;
 }
 
 bool rest_all_are_led(struct cluster_sim *sim)

@@ -29,7 +29,8 @@ uint32_t rest_find_leader(struct cluster_sim *sim, uint64_t raft_group_id,
  * it. */
 const struct cluster_metadata *rest_metadata(struct cluster_sim *sim);
 
-/* Returns whether every group has a leader on a running broker, with all of its log committed. */
+/* Returns whether every group has a leader on a running broker, that has committed an entry of
+ * its term.  A busy writer may keep the end of the log uncommitted for ever. */
 bool rest_all_are_led(struct cluster_sim *sim);
 
 /* Returns whether every group that the metadata assigns to the host runs there, votes, and has the
