@@ -189,6 +189,25 @@ static bool append_accepted(struct replica_group *group, const struct raft_messa
     return true;
 }
 
+/* A replica in doubt may be a copy that was away while its partners proved a tombstone floor with
+ * another disk of this broker.  They may since have removed a tombstone or a transaction's marker
+ * that it lacks, and it would keep the deleted or aborted record for good.  Every such removal
+ * leaves a batch with fewer records than offsets. */
+static bool may_miss_removals(const struct replica_group *group, const struct raft_message *message,
+                              const struct raft_accepted *accepted,
+                              const struct buf_slice *payloads)
+{
+    for (uint32_t i = accepted->first_entry; group->is_in_doubt && i < message->entry_count; i++) {
+        struct wire_batch batch;
+        if (message->entries[i].kind == RAFT_ENTRY_DATA &&
+            wire_batch_read(&batch, payloads[i].data, payloads[i].length_bytes) &&
+            batch.record_count <= batch.last_offset_delta) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void replica_group_receive(struct replica_group *group, const struct raft_message *message,
                            const struct buf_slice *payloads)
 {
@@ -204,6 +223,13 @@ void replica_group_receive(struct replica_group *group, const struct raft_messag
         replica_group_report_divergence(
             group, log_offset_after(group->log, accepted.contradicted_index - 1),
             "the leader's log lacks entries that were committed");
+        return;
+    }
+    if (message->kind == RAFT_MESSAGE_APPEND &&
+        may_miss_removals(group, message, &accepted, payloads)) {
+        group->is_outdated = true;
+        replica_group_fail(group, REPLICA_DAMAGED,
+                           "it was away while the others compacted the records that it lacks");
         return;
     }
     if (message->kind == RAFT_MESSAGE_APPEND && accepted.truncate_from != 0 &&

@@ -79,6 +79,12 @@ bool replica_group_may_be_quarantined(struct replica_manager *manager, uint64_t 
            map_get(&manager->quarantine_failed, raft_group_id) == NULL;
 }
 
+bool replica_group_may_go_at_once(struct replica_manager *manager, uint64_t raft_group_id)
+{
+    const struct replica_group *group = map_get(&manager->groups, raft_group_id);
+    return group != NULL && (group->divergence.is_found || group->is_outdated);
+}
+
 void replica_group_quarantine(struct replica_manager *manager, uint64_t raft_group_id,
                               const void *description, size_t description_length,
                               void (*done)(void *context, enum replica_result result),

@@ -199,6 +199,9 @@ void replica_group_report_divergence(struct replica_group *group, uint64_t offse
                                      const char *reason);
 #define REPLICA_OFFSET_UNKNOWN UINT64_MAX
 bool replica_group_has_diverged(struct replica_manager *manager, uint64_t raft_group_id);
+/* Returns true for a damaged replica that its group does not count on: it has diverged, or has no
+ * vote and lags behind its leader's compaction. */
+bool replica_group_may_go_at_once(struct replica_manager *manager, uint64_t raft_group_id);
 /* Stops a damaged replica, moves its directory to groups/<id>.damaged-<n>, and puts an empty
  * replica that must join in its place.  The owner then starts that one.  Call this only when the
  * group's committed membership no longer has this replica: until then its copy may be the one that

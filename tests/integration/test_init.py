@@ -10,6 +10,7 @@ import pytest
 import stalls
 from cluster import BUILD, PATIENCE_SECONDS, Broker, wait_for
 from levels import NEWEST, wait_for_level
+from transactional import Brokers, Producer
 
 
 def flotillad(*arguments, cwd=None):
@@ -192,6 +193,54 @@ def test_each_disk_that_comes_back_brings_its_only_replicas(displaced):
     change_disk(third, "true", "other")
     displaced.wait_until_ready()
     assert read(displaced, "second") == ["second"] * 3
+
+
+def test_a_disk_that_comes_back_brings_no_deleted_key(make_cluster):
+    cluster = make_cluster(tls=False, compaction_check_ms=100).start()
+    wait_for_level(cluster, NEWEST)
+    cluster.tool("topic", "create", "table", "-p", 1, "-r", 3, "-c", "cleanup.policy=compact", "-c", "segment.ms=100",
+                 "-c", "delete.retention.ms=0", "-c", "min.cleanable.dirty.ratio=0")
+    cluster.tool("produce", "table", "-k", "deleted", "-v", "old")
+    wait_for(lambda: cluster.replicas_agree("table"), "equal replicas")
+    change_disk(cluster.brokers[3], "true")
+    cluster.wait_until_ready()
+    cluster.tool("produce", "table", "-k", "deleted", "--tombstone")
+
+    def keys():
+        return set(cluster.tool("consume", "table", "--exit", "-F", "%k").stdout.split())
+
+    wait_for(lambda: cluster.tool("produce", "table", "-k", "kept", "-v", "new") and keys() == {"kept"}, "the tombstone is gone")
+    change_disk(cluster.brokers[3], "other", "true")
+    cluster.wait_until_ready()
+    cluster.tool("topic", "reassign", "table", "--replicas", 3, "--wait")
+    assert keys() == {"kept"}
+
+
+def test_a_disk_that_comes_back_shows_no_aborted_record(make_cluster):
+    cluster = make_cluster(tls=False, compaction_check_ms=100, retention_check_ms=100, transaction_topic_partitions=1,
+                           log_level="debug").start()
+    wait_for_level(cluster, NEWEST)
+    third = cluster.brokers[3]
+    cluster.tool("topic", "create", "table", "-p", 1, "-r", 3, "-c", "segment.ms=1", "-c", "retention.ms=-1")
+    producer = Producer(Brokers.of(cluster), "books").init()
+    producer.send("table", ["aborted"])
+    producer.abort()
+    cluster.tool("topic", "reassign", "table", "--replicas", "1,2,3", "--wait")
+    cluster.tool("produce", "table", "-k", "first", "-v", "kept")
+    wait_for(lambda: cluster.replicas_agree("table"), "equal replicas")
+    change_disk(third, "true")
+    cluster.wait_until_ready()
+    cluster.tool("produce", "table", "-k", "second", "-v", "kept")
+    cluster.tool("topic", "configure", "table", "cleanup.policy=compact", "min.cleanable.dirty.ratio=0")
+    floor = "group 1001: every copy was compacted up to offset"
+    third.wait_for_log(floor)
+    cluster.tool("topic", "configure", "table", "min.compaction.lag.ms=1h")
+    told = third.log().count(floor)
+    change_disk(third, "other", "true")
+    cluster.wait_until_ready()
+    wait_for(lambda: third.log().count(floor) > told, "the floor on the true disk")
+    cluster.tool("topic", "reassign", "table", "--replicas", 3, "--wait")
+    assert read(cluster, "table") == ["kept", "kept"]
 
 
 def test_a_disk_comes_back_while_all_brokers_start(displaced):

@@ -13,6 +13,7 @@
 #include "broker/partition/partition_tier.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
+#include "log/compaction/compaction.h"
 
 /* Partitions that retention checks in a turn, so that a broker with thousands of them keeps its
  * turns short. */
@@ -52,8 +53,12 @@ void partition_apply_retention(struct partition *partition, int64_t now_ms)
     partition_drop_segments(partition, now_ms);
     const struct log_retention total = partition_retention(partition, PARTITION_RETENTION);
     attachments_call(partition, retained, &total, now_ms);
+    /* A disk that has come back took no part in the floor, and may still have aborted records. */
+    uint64_t compacted = log_compacted_offset(replica_group_log(partition->group));
+    uint64_t settled =
+        compacted < partition->tombstone_floor ? compacted : partition->tombstone_floor;
     producer_forget_aborts(partition->producers, (int64_t)partition_first_kept_offset(partition),
-                           (int64_t)partition->tombstone_floor);
+                           (int64_t)settled);
     partition_expire_producers(partition, now_ms);
 }
 

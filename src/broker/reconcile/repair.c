@@ -210,7 +210,7 @@ static bool attend(struct repair *repair)
     if (repair->is_moving) {
         return false;
     }
-    if (replica_group_has_diverged(repair->repairs->shard->replicas, repair->raft_group_id)) {
+    if (replica_group_may_go_at_once(repair->repairs->shard->replicas, repair->raft_group_id)) {
         replace(repair);
         return false;
     }
