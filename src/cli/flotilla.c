@@ -3,7 +3,6 @@
  * flotilla.c -- the command-line tool's main: finds the row of the command and runs it.
  */
 #include "base/hash.h"
-#include "base/standard_streams.h"
 #include "base/version.h"
 #include "cli/client/admin_client.h"
 #include "cli/command/command_table.h"
@@ -12,6 +11,7 @@
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
+#include "io/standard_streams.h"
 
 #include <fcntl.h>
 #include <stdio.h>

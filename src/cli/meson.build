@@ -5,4 +5,4 @@ subdir('mirror')
 subdir('restore')
 subdir('command')
 flotilla_sources = auth_client_sources + io_trust_sources + cli_tool_sources + cli_client_sources + cli_command_sources
-flotilla_sources += cli_mirror_sources + cli_restore_sources + help_sources + files('flotilla.c')
+flotilla_sources += io_streams_sources + cli_mirror_sources + cli_restore_sources + help_sources + files('flotilla.c')

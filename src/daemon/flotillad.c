@@ -8,7 +8,6 @@
  */
 #include "admin/admin.h"
 #include "base/hash.h"
-#include "base/standard_streams.h"
 #include "base/trace.h"
 #include "base/version.h"
 #include "broker/broker.h"
@@ -25,6 +24,7 @@
 #include "daemon/ready_line.h"
 #include "daemon/service_manager.h"
 #include "io/control_group.h"
+#include "io/standard_streams.h"
 #include "schema/protobuf/loader.h"
 
 #include <errno.h>

@@ -7,11 +7,12 @@ store_dependencies = [dependency('expat').partial_dependency(compile_args: true,
                       dependency('jansson'), dependency('dl'), thread_dependency]
 # The tool takes these, to judge certificates, read an archive and load a plugin as a broker does.
 io_trust_sources = files('tls_files.c', 'tls_trust.c')
+io_streams_sources = files('standard_streams.c')
 io_store_sources = files(
   'address.c', 'curl_library.c', 'heap_trim.c', 'plugin.c', 'store.c', 'store_bucket.c', 'store_credentials.c',
   'store_directory.c', 'store_documents.c', 'store_signature.c', 'store_transfer.c', 'thread.c',
 )
-io_sources = io_trust_sources + io_store_sources + files(
+io_sources = io_trust_sources + io_streams_sources + io_store_sources + files(
   'connect.c',
   'closer.c', 'control_group.c', 'download.c', 'file.c', 'file_pool.c', 'flusher.c', 'handshake.c', 'job_thread.c', 'listener.c',
   'loop.c', 'names.c', 'path.c', 'path_content.c', 'path_free_space.c', 'path_reclaim.c', 'process.c', 'processors.c',

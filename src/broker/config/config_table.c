@@ -207,8 +207,8 @@ static const struct config_row rows[] = {
          "one on each broker of a smaller cluster."),
     LIST("topic_defaults", TEXT, topic_default_texts, topic_default_text_count, "", "",
          "Topic configs for topics that do not set them, as name=value: retention.ms=86400000, ... "
-         "(docs/reference/KAFKA_CONFIGS.md). Where the brokers differ in retention.ms, "
-         "retention.bytes or cleanup.policy, a record stays as long as any of them keeps it."),
+         "(docs/reference/KAFKA_CONFIGS.md). Where the brokers differ in retention or "
+         "compaction, a record stays as long as any of them keeps it."),
     BOOLEAN("enable_follower_read", enable_follower_read, "false", "",
             "Lets clients that name their rack read from a replica in that rack which has caught "
             "up. Set the same value on every broker."),

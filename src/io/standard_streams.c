@@ -2,7 +2,7 @@
  *
  * standard_streams.c -- see standard_streams.h.
  */
-#include "base/standard_streams.h"
+#include "io/standard_streams.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -7,8 +7,8 @@
  *
  * Locality: the main thread, before anything is opened.
  */
-#ifndef BASE_STANDARD_STREAMS_H
-#define BASE_STANDARD_STREAMS_H
+#ifndef IO_STANDARD_STREAMS_H
+#define IO_STANDARD_STREAMS_H
 
 /* Opens /dev/null with these flags in place of each closed stream.  With O_RDWR output vanishes.
  * With O_PATH every read and write fails, as on the closed stream. */
