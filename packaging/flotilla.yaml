@@ -14,6 +14,7 @@ admin_listener: 127.0.0.1:9644      # console, /metrics, /readyz
 
 # For a cluster, name the same founders on every broker, also before the first start.
 #controllers: [1@10.1.0.1:19092, 2@10.1.0.2:19092, 3@10.1.0.3:19092]
+#default_replication_factor: 3
 
 # Addresses that other machines reach need TLS and passwords: OPERATING.md, "Configure", in
 # /usr/share/doc/flotilla-server has a whole config.  On a network that you trust, this lifts the rule:
