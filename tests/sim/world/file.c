@@ -152,6 +152,9 @@ int io_file_open(struct io_file **file, const char *path, enum io_open_mode mode
     if (result != 0) {
         return result;
     }
+    if (is_new) {
+        inode_set_modified_ms(inode, sim_host_wall_ms(host));
+    }
     size_t path_bytes = strlen(path) + 1;
     struct io_file *opened = memory_allocate_zeroed(sizeof *opened + path_bytes);
     opened->references = 1;
