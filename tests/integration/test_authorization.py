@@ -339,11 +339,11 @@ def test_only_a_client_that_may_mirror_gets_the_exemptions_of_a_mirror_topic(sit
 
     own = [acl(USER, TOPIC, CREATE, "copied"), acl(USER, TOPIC, ALTER_CONFIGS, "copied"),
            acl(USER, TOPIC, WRITE, "first"), acl(USER, TOPIC, WRITE, "second")]
-    for request in create, redirect:
+    for attempt in create, redirect:
         site.grant(*own)
-        assert request() == {DENIAL[CLUSTER]}
+        assert attempt() == {DENIAL[CLUSTER]}
         site.grant(*own, acl(USER, CLUSTER, ALTER))
-        assert not request()
+        assert not attempt()
 
 
 def test_a_producer_needs_write_on_all_targets_of_a_delay_topic(site):
