@@ -105,7 +105,10 @@ class Move:
             wait_for(lambda: self.target_link.is_cut or process.poll() is not None, "a part of the restore")
         if process.returncode != 0:
             self.target_link.requests_max = math.inf
-            self.pair.shell(line)
+            again = self.pair.shell.run(line)
+            if again.returncode != 0:  # only the answer to the restore's last request was lost
+                assert "the cluster is not empty" in again.stderr
+                assert self.pair.shell.json(f"flotilla mirror status -b {self.target_link.bootstrap}") == []
         return {"losable": range(saved, len(self.shop.orders))}
 
 

@@ -540,9 +540,10 @@ static void test_an_only_copy_waits_for_its_own_folder(void **state)
 {
     (void)state;
     crash_with_two_generations();
-    fake_file_put("/data/partial/77/group", "x", 1);
-    assert_int_equal(wal_replay_only_copies("/data", "partial", shard.error, sizeof shard.error),
-                     WAL_LOGS_MISSING);
+    fake_hide_folders_in("/data/groups");
+    int result = wal_replay_only_copies("/data", "groups", shard.error, sizeof shard.error);
+    fake_hide_folders_in(NULL);
+    assert_int_equal(result, WAL_LOGS_MISSING);
     assert_non_null(strstr(shard.error, "put it back"));
     assert_int_equal(wal_replay_only_copies("/data", "groups", shard.error, sizeof shard.error), 0);
     start();
