@@ -152,9 +152,6 @@ int io_file_open(struct io_file **file, const char *path, enum io_open_mode mode
     if (result != 0) {
         return result;
     }
-    if (is_new) {
-        inode_set_modified_ms(inode, sim_host_wall_ms(host));
-    }
     size_t path_bytes = strlen(path) + 1;
     struct io_file *opened = memory_allocate_zeroed(sizeof *opened + path_bytes);
     opened->references = 1;
@@ -420,6 +417,7 @@ void file_abandon_step(const struct io_flush_step *step)
     if (step->kind == IO_FLUSH_WRITE) {
         struct prng *prng = &step->file->host->world->disk_prng;
         size_t bytes = slices_bytes(step->slices, step->slice_count);
+        inode_set_modified_ms(step->file->inode, sim_host_wall_ms(step->file->host));
         write_some(step->file, step->position, step->slices, step->slice_count,
                    (size_t)prng_below(prng, bytes + 1));
     }
