@@ -341,6 +341,7 @@ def test_the_other_partitions_go_on_while_one_of_the_target_is_down(make_cluster
     send_to_both()
     wait_for(lambda: waiting(cluster) == 3, "three records wait")
     cluster.brokers[3].start()
+    cluster.wait_until_ready()
     send_to_both()
     wait_for(lambda: waiting(cluster) == 0, "no record waits")
     wait_for(lambda: brokers.end_offset("split", 1) >= turns, "the records in the other partition")
