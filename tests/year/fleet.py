@@ -29,6 +29,7 @@ shards: 2
 archive_delete_delay_ms: {300_000 // SPEED}
 group_initial_rebalance_delay_ms: {3000 // SPEED}
 """
+KEYS_BEFORE_UPGRADE = "default_replication_factor: 3\n"  # the release before has 1
 KEYS_AFTER_UPGRADE = adapted(Section("BACKUP", "A schedule").blocks[0], {"3600000": 120_000, "48": 2}) + f"""\
 backup_retry_ms: {600_000 // SPEED}
 archive_orphan_retention_ms: 120000
@@ -93,7 +94,7 @@ class Fleet:
             adapted(Section("ARCHIVE", "A bucket").blocks[0], {
                 "s3://my-bucket/orders-cluster": self.bucket.url, "https://s3.eu-central-1.amazonaws.com": self.bucket.endpoint,
                 "eu-central-1": self.bucket.region}),
-            f"rack: {broker.rack}\n", KEYS, KEYS_AFTER_UPGRADE if self.packages == "/new" else ""]))
+            f"rack: {broker.rack}\n", KEYS, KEYS_AFTER_UPGRADE if self.packages == "/new" else KEYS_BEFORE_UPGRADE]))
 
     def replace_controller(self, old, new):
         self.controllers = {place: new.number if number == old.number else number for place, number in self.controllers.items()}
