@@ -247,6 +247,10 @@ static bool apply_directory_given_up(struct cluster_metadata *metadata, struct w
     if (!directory_given_up_record_decode(&record, version, cursor)) {
         return false;
     }
+    if (record.broker_id == 0) {
+        metadata_forbid_returns(metadata, 0);
+        return true;
+    }
     const struct cluster_broker *known = cluster_broker_find(metadata, record.broker_id);
     if (known == NULL) {
         return refuse(change, WIRE_ERROR_BROKER_ID_NOT_REGISTERED);

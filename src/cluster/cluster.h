@@ -464,6 +464,10 @@ void cluster_plan_unregister_broker(const struct cluster_metadata *metadata, uin
  * given up already. */
 void cluster_plan_give_up_directory(const struct cluster_metadata *metadata, uint32_t broker_id,
                                     struct wire_writer *record, struct cluster_problem *problem);
+/* After a recovery, the cluster takes no displaced directory back: its logs may have other entries
+ * at the same terms and indexes.  Writes no record when no directory could return. */
+void cluster_plan_forbid_returns(const struct cluster_metadata *metadata,
+                                 struct wire_writer *record);
 
 /* Skips count producer ids, or as many of them as one record can. */
 void cluster_plan_skip_producer_ids(const struct cluster_metadata *metadata, uint64_t count,

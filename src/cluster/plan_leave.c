@@ -108,6 +108,19 @@ void cluster_plan_give_up_directory(const struct cluster_metadata *metadata, uin
     plan_accept(problem);
 }
 
+void cluster_plan_forbid_returns(const struct cluster_metadata *metadata,
+                                 struct wire_writer *record)
+{
+    for (size_t i = 0; i < metadata->given_up_count; i++) {
+        if (metadata->given_up[i].may_return) {
+            cluster_record_begin(record, CLUSTER_RECORD_DIRECTORY_GIVEN_UP);
+            directory_given_up_record_encode(&(struct directory_given_up_record){0},
+                                             CLUSTER_RECORD_VERSION, record);
+            return;
+        }
+    }
+}
+
 void cluster_plan_drain_broker(const struct cluster_metadata *metadata, uint32_t broker_id,
                                enum cluster_drain drain, struct wire_writer *record,
                                struct cluster_problem *problem)

@@ -6,7 +6,8 @@
  * Raft groups have continued without the data of these brokers.  The controller therefore records
  * that their data directories are lost, and refuses a broker that returns with one.  A running
  * broker is left alone: either it has lost nothing, or it returned with an empty directory and its
- * registration has given up the old one.
+ * registration has given up the old one.  After every recovery, also one without lost brokers, the
+ * cluster takes no such displaced directory back.
  *
  * Locality: shard 0.
  */
@@ -14,8 +15,10 @@
 #include "broker/api/api.h"
 #include "broker/controller/metadata_write.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/peer/peer_link.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_shard.h"
+#include "cluster/plan.h"
 #include "wire/give_up_directories.h"
 
 #include <inttypes.h>
@@ -70,10 +73,40 @@ static uint32_t count_gone(const struct broker_shard *shard,
 
 /* ---- The write ---- */
 
+/* Returns true when a broker runs on another directory than the metadata names.  Its registration
+ * is about to displace a directory from before the recovery. */
+static bool awaits_registration(const struct broker_shard *shard)
+{
+    bool awaits = !shard->metadata_is_loaded;
+    size_t position = 0;
+    const struct cluster_broker *broker;
+    while (!awaits && (broker = cluster_broker_next(shard->metadata, &position)) != NULL) {
+        const struct peer_status *status = peer_link_status(shard->links, broker->id);
+        awaits = status != NULL && status->is_attached && !uuid_is_zero(&broker->directory.id) &&
+                 !uuid_is_zero(&status->directory_id) &&
+                 !uuid_equal(&status->directory_id, &broker->directory.id);
+    }
+    return awaits;
+}
+
+static void plan_forbid_returns(const struct broker_shard *shard, struct metadata_plan *plan)
+{
+    if (awaits_registration(shard)) {
+        plan_refuse(&plan->problem, WIRE_ERROR_BROKER_NOT_AVAILABLE,
+                    "a broker has yet to register");
+    } else {
+        cluster_plan_forbid_returns(shard->metadata, &plan->record);
+    }
+}
+
 static void plan_give_up(struct metadata_write *write, uint32_t item, struct metadata_plan *plan)
 {
     const struct give_up_directories_request *body = write->body;
     const struct broker_shard *shard = write->request->shard;
+    if (item == (uint32_t)body->broker_ids_count) {
+        plan_forbid_returns(shard, plan);
+        return;
+    }
     uint32_t broker_id = body->broker_ids[item];
     struct cluster_problem problem; /* no error for the sender */
     if (broker_is_live(shard, broker_id)) {
@@ -108,7 +141,8 @@ static void respond(struct metadata_write *write)
 void api_give_up_directories(struct request *request, struct give_up_directories_request *body)
 {
     static const struct metadata_write_type type = {.plan = plan_give_up, .respond = respond};
-    struct metadata_write *write = metadata_write_new(&type, request, body, body->broker_ids_count);
+    struct metadata_write *write =
+        metadata_write_new(&type, request, body, body->broker_ids_count + 1);
     if (write != NULL) {
         metadata_write_run(write);
     }
