@@ -297,7 +297,7 @@ void commit_checkpoint_attach(struct replica_group *group, bool was_empty)
         slot->entry.durable = (struct log_durable){0};
         slot->entry.snapshot_index = 0;
     }
-    slot->entry.is_in_doubt = slot->entry.is_in_doubt && group->is_joining;
+    slot->entry.is_in_doubt = group->is_in_doubt || group->has_doubtful_log;
     slot->group = group;
     group->checkpoint_slot = slot;
     note_change(checkpoint, slot);

@@ -82,7 +82,8 @@ struct replica_group {
     enum replica_result failure; /* FAILED: result for later requests */
     uint32_t holds;              /* pending works, reads and saves */
     bool is_joining;             /* no durable proof yet that this replica may vote */
-    bool is_outdated;            /* in doubt, and behind the compaction of its leader */
+    bool has_doubtful_log;       /* joining with entries that the commit checkpoint puts in doubt */
+    bool is_outdated;            /* such a log, and behind the compaction of its leader */
     bool is_in_doubt;            /* joining with the log that it had as a voter */
     bool is_proof_taken;         /* the proof is being written into the group's record */
     bool is_damaged;             /* RUNNING: a read met damage */

@@ -233,6 +233,7 @@ static bool make_core(struct replica_open *open)
     }
     group->is_joining = open->record.join || open->is_in_doubt;
     group->is_in_doubt = open->is_in_doubt && !open->record.join;
+    group->has_doubtful_log = open->is_in_doubt && open->found.last_index > 0;
     group->is_proof_taken = false;
     struct raft_term_span *spans =
         memory_allocate((open->found.term_start_count + 1) * sizeof *spans);

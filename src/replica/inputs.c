@@ -197,7 +197,8 @@ static bool may_miss_removals(const struct replica_group *group, const struct ra
                               const struct raft_accepted *accepted,
                               const struct buf_slice *payloads)
 {
-    for (uint32_t i = accepted->first_entry; group->is_in_doubt && i < message->entry_count; i++) {
+    for (uint32_t i = accepted->first_entry; group->has_doubtful_log && i < message->entry_count;
+         i++) {
         struct wire_batch batch;
         if (message->entries[i].kind == RAFT_ENTRY_DATA &&
             wire_batch_read(&batch, payloads[i].data, payloads[i].length_bytes) &&

@@ -59,6 +59,7 @@ static void take_vote(struct replica_group *group)
     }
     group->is_joining = false;
     group->is_in_doubt = false;
+    group->has_doubtful_log = false;
     counter_add(&group->manager->stats.replicas_rejoined, 1);
     raft_return_vote(group->raft, replica_now_ticks(group->manager));
     replica_group_touched(group);

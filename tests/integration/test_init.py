@@ -10,6 +10,7 @@ import pytest
 import stalls
 from cluster import BUILD, PATIENCE_SECONDS, Broker, wait_for
 from levels import NEWEST, wait_for_level
+from test_lost_brokers import recover
 from transactional import Brokers, Producer
 
 
@@ -195,19 +196,46 @@ def test_each_disk_that_comes_back_brings_its_only_replicas(displaced):
     assert read(displaced, "second") == ["second"] * 3
 
 
-def test_a_disk_that_comes_back_brings_no_deleted_key(make_cluster):
-    cluster = make_cluster(tls=False, compaction_check_ms=100).start()
+def test_a_disk_from_before_a_recovery_is_refused_and_stays_whole(make_cluster):
+    cluster = make_cluster(tls=False).start()
+    wait_for_level(cluster, NEWEST)
+    first, second, third = cluster.brokers.values()
+    assert first.stop() == 0
+    cluster.tool("topic", "create", "fresh", "-p", 1, "-r", 2)
+    cluster.tool("produce", "fresh", "-v", "precious")
+    for broker in second, third:
+        broker.kill()
+    for broker in second, third:
+        change_disk(broker, f"true{broker.number}")
+    first.start()
+    wait_for(lambda: recover(cluster, 1, "", "--newest-copy", "--yes", check=False).returncode == 0, "the recovery")
+    cluster.wait_until_ready()
+    change_disk(third, "other", "true3")
+    assert third.ended() == 3
+    assert any(b"precious" in path.read_bytes() for path in third.directory.glob("groups/1001/*.log"))
+
+
+@pytest.mark.parametrize("is_being_filled", [False, True])
+def test_a_disk_that_comes_back_brings_no_deleted_key(make_cluster, is_being_filled):
+    cluster = make_cluster(tls=False, compaction_check_ms=100, catch_up_bytes_per_second=1000000).start()
     wait_for_level(cluster, NEWEST)
     cluster.tool("topic", "create", "table", "-p", 1, "-r", 3, "-c", "cleanup.policy=compact", "-c", "segment.ms=100",
                  "-c", "delete.retention.ms=0", "-c", "min.cleanable.dirty.ratio=0")
+    if is_being_filled:
+        cluster.tool("topic", "reassign", "table", "--replicas", "1,2", "--wait")
     cluster.tool("produce", "table", "-k", "deleted", "-v", "old")
-    wait_for(lambda: cluster.replicas_agree("table"), "equal replicas")
+    if is_being_filled:
+        for number in range(4):
+            cluster.tool("produce", "table", "-k", f"large{number}", stdin="x" * 900000)
+        cluster.tool("topic", "reassign", "table", "--replicas", "1,2,3")
+    wait_for(lambda: any(b"deleted" in path.read_bytes() for path in cluster.brokers[3].directory.glob("groups/1001/*.log")), "the value")
     change_disk(cluster.brokers[3], "true")
     cluster.wait_until_ready()
+    cluster.tool("topic", "reassign", "table", "--replicas", "1,2,3", "--wait")
     cluster.tool("produce", "table", "-k", "deleted", "--tombstone")
 
     def keys():
-        return set(cluster.tool("consume", "table", "--exit", "-F", "%k").stdout.split())
+        return {key for key in cluster.tool("consume", "table", "--exit", "-F", "%k").stdout.split() if "large" not in key}
 
     wait_for(lambda: cluster.tool("produce", "table", "-k", "kept", "-v", "new") and keys() == {"kept"}, "the tombstone is gone")
     change_disk(cluster.brokers[3], "other", "true")
