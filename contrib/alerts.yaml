@@ -300,6 +300,7 @@ groups:
 
       - alert: FlotillaMirrorStopped
         expr: max by (job, topic) (flotilla_mirror_stopped) == 1
+        for: 2m  # a restore marks a topic as stopped while it promotes the others
         labels: {severity: warning}
         annotations:
           summary: "The mirror has stopped topic {{ $labels.topic }}."

@@ -559,7 +559,7 @@ tests:
       - {series: 'flotilla_mirror_stopped{job="flotilla",instance="a",topic="logs"}', values: 0x90}
     alert_rule_test:
       - alertname: FlotillaMirrorStopped
-        eval_time: 1m
+        eval_time: 3m
         exp_alerts:
           - exp_labels: {job: flotilla, severity: warning, topic: "orders"}
             exp_annotations: {summary: "The mirror has stopped topic orders."}
