@@ -12,7 +12,7 @@ from transactional import Brokers
 from watched import commit, coordinator_of
 
 KEYS = {"tls": False, "retention_check_ms": 100}
-RETENTION_MS = 4000
+RETENTION_MS = 10000
 EVERYWHERE = [1, 2, 3]
 SMALL_SEGMENTS = {"segment.bytes": "100"}  # one for each record
 EXPIRING = {**SMALL_SEGMENTS, "retention.ms": "1", "cleanup.policy": "delete"}

@@ -165,6 +165,14 @@ def read(cluster, topic):
     return cluster.tool("consume", topic, "--exit").stdout.split()
 
 
+def stores(broker, text):
+    """Returns whether a segment of the first partition holds the text."""
+    try:
+        return any(text in path.read_bytes() for path in broker.directory.glob("groups/1001/*.log"))
+    except FileNotFoundError:  # compaction has replaced a segment
+        return False
+
+
 @pytest.fixture
 def displaced(make_cluster):
     """Returns a cluster whose broker 3 runs on a new disk. The disk "true" has the only replica of the topic "first"."""
@@ -212,7 +220,7 @@ def test_a_disk_from_before_a_recovery_is_refused_and_stays_whole(make_cluster):
     cluster.wait_until_ready()
     change_disk(third, "other", "true3")
     assert third.ended() == 3
-    assert any(b"precious" in path.read_bytes() for path in third.directory.glob("groups/1001/*.log"))
+    assert stores(third, b"precious")
 
 
 @pytest.mark.parametrize("is_being_filled", [False, True])
@@ -228,7 +236,7 @@ def test_a_disk_that_comes_back_brings_no_deleted_key(make_cluster, is_being_fil
         for number in range(4):
             cluster.tool("produce", "table", "-k", f"large{number}", stdin="x" * 900000)
         cluster.tool("topic", "reassign", "table", "--replicas", "1,2,3")
-    wait_for(lambda: any(b"deleted" in path.read_bytes() for path in cluster.brokers[3].directory.glob("groups/1001/*.log")), "the value")
+    wait_for(lambda: stores(cluster.brokers[3], b"deleted"), "the value")
     change_disk(cluster.brokers[3], "true")
     cluster.wait_until_ready()
     cluster.tool("topic", "reassign", "table", "--replicas", "1,2,3", "--wait")

@@ -56,6 +56,14 @@ def wait_until_described(cluster, queue, **figures):
     wait_for(lambda: described(cluster, queue).items() >= figures.items(), figures)
 
 
+def wait_until_emptied(cluster, topic):
+    """Polls offsets, because `flotilla consume` fails when retention overtakes it."""
+    brokers = Brokers.of(cluster)
+    end = brokers.end_offset(topic)
+    wait_for(lambda: brokers.fetch(topic, offset=end)["log_start_offset"] == end, f"retention of {topic}")
+    assert cluster.tool("consume", topic, "-e").stdout == ""
+
+
 def test_the_first_retry_waits_a_second(cluster, topic_name):
     queue = begun(cluster, topic_name)
     queue.send(1)
@@ -198,7 +206,7 @@ def test_every_replica_keeps_unfinished_jobs_from_retention(make_cluster):
     wait_for(lambda: cluster.tool("queue", "redrive", "jobs", check=False).returncode == 0, "the release")
     assert cluster.tool("consume", "jobs", "--share", "jobs", "-n", 1, "-F", "%o").stdout == "1\n"
     wait_until_described(cluster, queue, accepted=3, dropped=0, grace_ms=None)
-    wait_for(lambda: cluster.tool("consume", "jobs", "-e").stdout == "", "retention to go on")
+    wait_until_emptied(cluster, "jobs")
 
 
 def test_a_hold_ends_only_after_its_warning(make_cluster):
@@ -214,7 +222,7 @@ def test_a_hold_ends_only_after_its_warning(make_cluster):
     wait_for(lambda: cluster.brokers[1].metric("flotilla_share_overdue_partitions") == 3, "the broker's sum")
     assert 6 * 86400 < cluster.brokers[1].metric("flotilla_queue_retention_grace_seconds", 'group="used",topic="used"') <= 7 * 86400
     cluster.tool("queue", "delete", "deleted")
-    wait_for(lambda: cluster.tool("consume", "deleted", "-e").stdout == "", "retention without the queue")
+    wait_until_emptied(cluster, "deleted")
 
     for queue in (used, idle):
         cluster.tool("topic", "configure", queue.name, "segment.bytes=1024")
@@ -247,7 +255,7 @@ def test_no_reader_holds_retention_beyond_the_bound_of_the_brokers(make_cluster)
         cluster.tool("queue", "reset", name, "-t", "events", "--to", "beginning")
     assert wait_for(lambda: described(cluster, queue)["grace_ms"], "the hold after the reset") <= DAY_MS
     pass_days(cluster, 1)
-    wait_for(lambda: cluster.tool("consume", "events", "-e").stdout == "", "retention")
+    wait_until_emptied(cluster, "events")
 
 
 def test_a_queue_without_workers_follows_a_topic_that_is_made_anew_much_later(make_cluster):

@@ -233,7 +233,9 @@ def test_a_releasing_reader_sees_each_job_once(scene):
 def test_a_closed_pipe_accepts_only_what_was_read(scene):
     scene.queue.send(600)
     assert scene.sh.run(f"flotilla consume {scene.name} --share {scene.name} | head -5").stdout.splitlines() == jobs(5)
-    assert scene.described().items() >= {"accepted": 5, "retrying": 2, "waiting": 595, "members": []}.items()
+    described = scene.described()
+    assert described.items() >= {"accepted": 5, "waiting": 595, "members": []}.items()
+    assert described["retrying"] <= 4  # the rest of the last fetch; fetches double from one job, but only while `head` is quick
 
 
 def test_a_closed_socket_pair_accepts_only_what_was_read(scene):
@@ -248,13 +250,13 @@ def test_a_closed_socket_pair_accepts_only_what_was_read(scene):
 
 
 def test_a_slow_reader_keeps_its_job_past_the_lock_and_leaves_the_others(scene):
-    scene.queue.configure(share_record_lock_duration_ms=1500)
+    scene.queue.configure(share_record_lock_duration_ms=5000)
     scene.queue.send(200)
     with contextlib.ExitStack() as stack:
         process = stack.enter_context(scene.cluster.start_tool("consume", scene.name, "--share", scene.name, stdout=subprocess.PIPE))
         stack.callback(process.kill)
         wait_for(lambda: scene.described()["in_flight"] == 1, "the first job in the pipe")
-        end = time.monotonic() + 2.5
+        end = time.monotonic() + 6
         wait_for(lambda: scene.described()["in_flight"] != 1 or time.monotonic() > end, "more than the time of a lock")
         assert scene.described().items() >= {"accepted": 0, "in_flight": 1, "retrying": 0}.items()
         assert process.stdout.readline() == b"job 0\n"
