@@ -196,13 +196,19 @@ def test_a_forgotten_replica_does_not_serve_a_new_topic(learner_ahead):
     learner.start()
     wait_for(learner.is_ready, "broker 4 has the metadata")
     wait_for(lambda: create_on_broker_4(first, "new") == TOPIC_ALREADY_EXISTS, "the topic exists")
-    for starts in (1, 2):
-        wait_for(lambda wanted=starts: learner.log().count("the metadata has forgotten") == wanted, "the replica stops")
+
+    def fetch_error():
         with Client(learner.kafka_port) as client:
-            assert first_error(client.ask("fetch", 11, topics=[{"topic": "new", "partitions": [{"partition": 0}]}])) != 0
-        assert learner.stop() == 0
-        if starts == 1:
-            learner.start()
+            return first_error(client.ask("fetch", 11, topics=[{"topic": "new", "partitions": [{"partition": 0}]}]))
+
+    learner.wait_for_log("the metadata has forgotten")
+    assert fetch_error() != 0
+    assert learner.stop() == 0  # before or after the replica is moved aside
+    loads = learner.log().count("metadata is loaded")
+    learner.start()
+    wait_for(lambda: list(learner.directory.glob("groups/1001.diverged-*")), "the replica is kept aside")
+    wait_for(lambda: learner.log().count("metadata is loaded") > loads, "the metadata")
+    assert fetch_error() != 0
 
 
 @pytest.mark.slow
