@@ -82,6 +82,13 @@ class Worker:
         """Waits for records, and returns (first offset, last offset, delivery count) of each range."""
         return wait_for(lambda: ranges(self.fetch(max_wait_ms=500, **fields)), "records to acquire")
 
+    def take_offsets(self, count):
+        """Waits for so many records, and returns (offset, delivery count) of each. One fetch may end with a segment."""
+        taken = []
+        while len(taken) < count:
+            taken += [(offset, attempt) for first, last, attempt in self.take() for offset in range(first, last + 1)]
+        return taken
+
     def acknowledge(self, *acknowledgements, **fields):
         """Returns the error."""
         return first_error(self.ask("share_acknowledge", topics=self.topics(acknowledgements), **fields))

@@ -192,7 +192,7 @@ def test_every_replica_keeps_unfinished_jobs_from_retention(make_cluster):
     for _ in range(3):
         queue.send(batch(["x" * 1000]))
     worker = queue.worker()
-    assert worker.take() == [(0, 2, 1)]
+    assert worker.take_offsets(3) == [(0, 1), (1, 1), (2, 1)]
     succeed(worker.acknowledge((0, 2, [ACCEPT, REJECT, ACCEPT])))
     cluster.tool("topic", "configure", "jobs", "retention.ms=1")
     cluster.tool("fault", "clean", "jobs")
@@ -228,7 +228,7 @@ def test_a_hold_ends_only_after_its_warning(make_cluster):
         cluster.tool("topic", "configure", queue.name, "segment.bytes=1024")
         queue.send(batch(["later" * 200]))
     worker = used.worker()
-    worker.take()
+    worker.take_offsets(3)
     succeed(worker.acknowledge((0, 2, REJECT)))
     cluster.tool("fault", "clean", "used")
     pass_days(cluster, 8)
