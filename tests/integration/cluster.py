@@ -360,7 +360,7 @@ class Cluster:
         result = subprocess.run([BUILD / "flotilla", *map(str, arguments)], input=stdin, text=True,
                                 capture_output=True, env=self.tool_environment(),
                                 timeout=timeout or PATIENCE_SECONDS)
-        assert not check or result.returncode == 0, f"{arguments}: {result.stderr}"
+        assert not check or result.returncode == 0, f"{arguments} ended with {result.returncode}: {result.stderr}"
         return result
 
     def create_topic(self, name, partitions=1, replication=None, config=None):
