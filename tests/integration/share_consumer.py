@@ -83,7 +83,7 @@ class Worker:
         return wait_for(lambda: ranges(self.fetch(max_wait_ms=500, **fields)), "records to acquire")
 
     def take_offsets(self, count):
-        """Waits for so many records, and returns (offset, delivery count) of each. One fetch may end with a segment."""
+        """Waits for so many records, and returns (offset, delivery count) of each. A fetch may end with a segment."""
         taken = []
         while len(taken) < count:
             taken += [(offset, attempt) for first, last, attempt in self.take() for offset in range(first, last + 1)]
