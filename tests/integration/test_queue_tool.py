@@ -1,5 +1,6 @@
 """The redrive, and the other commands and routes by which operators look after queues."""
 import contextlib
+import itertools
 import json
 import signal
 import socket
@@ -231,11 +232,18 @@ def test_a_releasing_reader_sees_each_job_once(scene):
 
 
 def test_a_closed_pipe_accepts_only_what_was_read(scene):
-    scene.queue.send(600)
-    assert scene.sh.run(f"flotilla consume {scene.name} --share {scene.name} | head -5").stdout.splitlines() == jobs(5)
-    described = scene.described()
-    assert described.items() >= {"accepted": 5, "waiting": 595, "members": []}.items()
-    assert described["retrying"] <= 4  # the rest of the last fetch; fetches double from one job, but only while `head` is quick
+    """Fetches double from one job, but only while `head` is quick. The rest of the last fetch is released."""
+    names = (f"{scene.name}.{number}" for number in itertools.count())
+
+    def count_released():
+        fresh = Scene(scene.cluster, scene.sh, next(names))
+        fresh.queue.send(600)
+        assert fresh.sh.run(f"flotilla consume {fresh.name} --share {fresh.name} | head -5").stdout.splitlines() == jobs(5)
+        described = fresh.described()
+        assert described.items() >= {"accepted": 5, "waiting": 595, "members": []}.items() and described["retrying"] <= 4
+        return described["retrying"]
+
+    wait_for(lambda: count_released() == 2, "fetches of one, two and four jobs")
 
 
 def test_a_closed_socket_pair_accepts_only_what_was_read(scene):
