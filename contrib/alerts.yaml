@@ -159,14 +159,14 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A back-up has failed, and none of the last hour is whole."
+          summary: "A backup has failed, and none of the last hour is whole."
 
       - alert: FlotillaBackupOverdue
         expr: max by (job) (flotilla_backup_overdue) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The schedule has missed a back-up."
+          summary: "The schedule has missed a backup."
 
       - alert: FlotillaArchiveFails
         expr: increase(flotilla_archive_failures_total[10m]) > 0.5 * increase(flotilla_archive_requests_total[10m])

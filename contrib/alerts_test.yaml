@@ -302,14 +302,14 @@ tests:
         eval_time: 77m
         exp_alerts:
           - exp_labels: {job: flotilla, severity: warning}
-            exp_annotations: {summary: "A back-up has failed, and none of the last hour is whole."}
+            exp_annotations: {summary: "A backup has failed, and none of the last hour is whole."}
       - {alertname: FlotillaBackupFailed, eval_time: 82m, exp_alerts: []}
       - {alertname: FlotillaBackupOverdue, eval_time: 73m, exp_alerts: []}
       - alertname: FlotillaBackupOverdue
         eval_time: 77m
         exp_alerts:
           - exp_labels: {job: flotilla, severity: warning}
-            exp_annotations: {summary: "The schedule has missed a back-up."}
+            exp_annotations: {summary: "The schedule has missed a backup."}
 
   - interval: 1m
     input_series:

@@ -36,12 +36,12 @@ class Codec:
 # A format without a version of its own changes with the feature level.
 LEVEL = "CLUSTER_LEVEL_NEWEST"
 CODECS = (
-    Codec("meta", r"META_VERSION_\w+", "broker/state/data_directory.c", "mix_text|data_directory_cluster_id"),
+    Codec("meta", r"META_VERSION_\w+", "broker/identity/data_directory.c", "mix_text|data_directory_cluster_id"),
     Codec("given-up", "FORMAT", "broker/peer/given_up_directories.c"),
     Codec("commit-checkpoint", "CHECKPOINT_VERSION", "replica/commit_checkpoint_file.c",
           "commit_checkpoint_page_position"),
-    Codec("last-start", LEVEL, "broker/state/last_start.c"),
-    Codec("generations", LEVEL, "broker/peer/generation_store.c", r"\w+_position"),
+    Codec("last-start", LEVEL, "broker/identity/last_start.c"),
+    Codec("generations", LEVEL, "broker/identity/generation_store.c", r"\w+_position"),
     Codec("tombstones", "TOMBSTONE_MAGIC", "replica/tombstones.c", "put_big_endian"),
     Codec("group", "RECORD_FORMAT", "replica/group_directory.c"),
     Codec("partition-spec", "SPEC_VERSION", "broker/partition/partition_spec.c"),

@@ -185,7 +185,7 @@ static bool read_manifest(struct catalog *catalog, struct listed_manifest *liste
     summary->fault = manifest_decode(&manifest, content->data, content->length_bytes);
     if (summary->fault == NULL && (!wire_string_equal(record->name, summary->name) ||
                                    !uuid_equal(&record->cluster_id, &catalog->cluster_id))) {
-        summary->fault = "the manifest is that of another back-up";
+        summary->fault = "the manifest is that of another backup";
     }
     bool is_valid = summary->fault == NULL;
     if (is_valid) {

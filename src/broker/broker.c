@@ -26,16 +26,16 @@
 #include "broker/coordinator/txn_message.h"
 #include "broker/fault/fault_rule.h"
 #include "broker/first_start.h"
+#include "broker/identity/generation_store.h"
+#include "broker/login/jwks_keeper.h"
+#include "broker/ownership/archive_store.h"
 #include "broker/peer/certificate_watch.h"
-#include "broker/peer/generation_store.h"
 #include "broker/peer/given_up_directories.h"
 #include "broker/peer/peer_guard.h"
 #include "broker/quota/quota_ledger.h"
 #include "broker/shard_parts.h"
-#include "broker/state/archive_store.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
-#include "broker/state/jwks_keeper.h"
 
 #include <inttypes.h>
 #include <stdio.h>

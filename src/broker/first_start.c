@@ -5,7 +5,7 @@
 #include "broker/first_start.h"
 
 #include "base/trace.h"
-#include "broker/state/data_directory.h"
+#include "broker/identity/data_directory.h"
 #include "io/file.h"
 #include "io/process.h"
 

@@ -12,9 +12,9 @@ broker_sources = files(
   'shard_start.c',
   'start_check.c',
 )
-foreach folder : ['config', 'state', 'disk', 'peer', 'quota', 'connection', 'fault', 'access', 'route', 'partition',
+foreach folder : ['config', 'identity', 'state', 'login', 'disk', 'peer', 'quota', 'connection', 'fault', 'access', 'route', 'partition',
                   'compaction', 'tier', 'mirror', 'delay', 'validation', 'share', 'coordinator', 'report', 'controller', 'balancer',
-                  'ownership', 'backup', 'reconcile', 'api']
+                  'ownership', 'backup', 'reconcile', 'fitness', 'api']
   subdir(folder)
 endforeach
 

@@ -13,7 +13,7 @@
 #include "broker/broker.h"
 #include "broker/config/memory_budget.h"
 #include "broker/first_start.h"
-#include "broker/state/archive_store.h"
+#include "broker/ownership/archive_store.h"
 #include "broker/state/broker_end.h"
 #include "daemon/config_check.h"
 #include "daemon/config_sources.h"

@@ -13,7 +13,7 @@ io_store_sources = files(
   'store_directory.c', 'store_documents.c', 'store_signature.c', 'store_transfer.c', 'thread.c',
 )
 io_sources = io_trust_sources + io_streams_sources + io_store_sources + files(
-  'connect.c',
+  'ballast.c', 'connect.c',
   'closer.c', 'control_group.c', 'download.c', 'file.c', 'file_pool.c', 'flusher.c', 'handshake.c', 'job_thread.c', 'listener.c',
   'loop.c', 'names.c', 'path.c', 'path_content.c', 'path_free_space.c', 'path_reclaim.c', 'process.c', 'processors.c',
   'sandbox_calls.c', 'sandbox_paths.c', 'sandbox_user.c', 'shard.c', 'side_by_side.c', 'stream.c',

@@ -1,6 +1,6 @@
-"""Runs tests/integration/test_moves.py with more seeds."""
+"""Runs tests/integration/mirroring/test_moves.py with more seeds."""
 import pytest
-from test_moves import WAYS, move_and_check, seeds
+from mirroring.test_moves import WAYS, move_and_check, seeds
 
 
 @pytest.mark.parametrize("seed", seeds("2-8"))

@@ -148,7 +148,7 @@ def measure_rates(options):
             shares = " and ".join(f"{100 * megabytes / seconds / rate:.0f} %" for rate in plain)
             print(f"{name}: {megabytes / seconds:.0f} MB/s, {shares} of curl's")
         report("consumer, from the disk", seconds_of(read, cluster, "data", megabytes), download)
-        report("back-up", seconds_of(back_up, cluster), checked, unchecked)
+        report("backup", seconds_of(back_up, cluster), checked, unchecked)
         report("flotilla backup verify", seconds_of(lambda: cluster.tool(
             "backup", "verify", "--from", minio.url, *minio.tool_options(), timeout=LONG_SECONDS)), download)
         report("tiered upload", seconds_of(lambda: (tier(cluster, "data"), await_empty_disk(cluster, "data"))), checked, unchecked)
@@ -175,7 +175,7 @@ def measure_latency(options):
             pairs = [[p99_ms_during(cluster, options.seconds, work) for work in (rest, back_up)] for _ in range(options.rounds)]
             quiet, busy = map(statistics.median, zip(*pairs, strict=True))
             print(f"producer's p99 {f'at a limit of {limit // 10**6} MB/s' if limit else 'without a limit'}: "
-                  f"{quiet:.2f} ms alone, {busy:.2f} ms during back-ups, {busy / quiet:.2f} times; pairs: {pairs}")
+                  f"{quiet:.2f} ms alone, {busy:.2f} ms during backups, {busy / quiet:.2f} times; pairs: {pairs}")
 
 
 def measure_restore(options):
@@ -208,7 +208,7 @@ def archive_and_read(partitions, megabytes):
         cluster.start()
         print_memory(cluster, f"with {megabytes} MB in {partitions} partitions")
         back_up(cluster)
-        print_memory(cluster, "after a back-up")
+        print_memory(cluster, "after a backup")
         tier(cluster, "data")
         await_empty_disk(cluster, "data")
         print_memory(cluster, "after the upload to the tier")

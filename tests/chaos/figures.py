@@ -169,7 +169,7 @@ def measure_one_dead(directory, seconds=10):
 
 def measure_coordinator(directory, kills):
     """Kills the coordinator of a consumer group, and measures the longest time in which a member commits nothing."""
-    from test_group_stress import MEMBERS, OFFSETS_TOPIC, PARTITIONS, Readers
+    from groups.test_group_stress import MEMBERS, OFFSETS_TOPIC, PARTITIONS, Readers
     cluster = Cluster(directory, group_initial_rebalance_delay_ms=0, offsets_topic_partitions=1).start()
     cluster.create_topic("work", PARTITIONS, 3)
     started, gaps = [], []

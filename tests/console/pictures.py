@@ -13,11 +13,11 @@ from cluster import PATIENCE_SECONDS, wait_for
 from registry_api import Registry, record
 from secured import secure
 from selenium.webdriver.common.keys import Keys
-from test_admin_port import basic
+from admin.test_admin_port import basic
 from test_console import commit, consumer, log_in
-from test_console_routes import guard_admin_ports, produce
-from test_console_schemas import avro, framed
-from test_console_workbench import acl, change
+from admin.test_console_routes import guard_admin_ports, produce
+from admin.test_console_schemas import avro, framed
+from admin.test_console_workbench import acl, change
 
 FOLDER = pathlib.Path(__file__).resolve().parents[2] / "docs" / "pictures"
 TOPICS = {"clicks": (36, 180), "orders": (24, 2), "payments": (24, 20), "stock": (16, 40)}  # partitions, rate a tick

@@ -13,10 +13,10 @@ from cluster import PATIENCE_SECONDS, wait_for
 from registry_api import Registry
 from secured import ADMIN, ADMIN_PASSWORD, SASL_WITHOUT_TLS, secure
 from selenium.webdriver.common.keys import Keys
-from test_admin_port import basic
-from test_console_routes import BEGIN_MS, guard_admin_ports, produce
-from test_console_schemas import ORDER, avro, framed
-from test_console_workbench import acl, change, transaction
+from admin.test_admin_port import basic
+from admin.test_console_routes import BEGIN_MS, guard_admin_ports, produce
+from admin.test_console_schemas import ORDER, avro, framed
+from admin.test_console_workbench import acl, change, transaction
 from transactional import Brokers
 
 HERE = pathlib.Path(__file__).parent
@@ -485,8 +485,8 @@ def test_mirror_lag_tiers_and_the_last_backup_are_shown(browser, trial):
     browser.open(broker, "topics?name=years", "In the archive")
     browser.sees("0: xxx", VALUES)
     check_page(browser)
-    wait_for(lambda: trial.tool("backup", "create", check=False).returncode == 0, "a back-up")
-    browser.open(broker, "fleet", "last back-up")
+    wait_for(lambda: trial.tool("backup", "create", check=False).returncode == 0, "a backup")
+    browser.open(broker, "fleet", "last backup")
 
 
 @pytest.fixture(scope="module")

@@ -1,7 +1,7 @@
 """A topic whose segments begin in the files of deleted ones.  Each record names its own offset."""
 from cluster import wait_for
 from messages import Client, batch
-from test_kcat import kcat
+from records.test_kcat import kcat
 
 TOPIC = "recycled"
 CONFIG = {"retention_check_ms": 100}

@@ -60,7 +60,7 @@ class BackedUpLoop:
                                         ahead_of_data]) + [
             *(f"other-offsets: {place} has a record that the old cluster has not at this offset" for place, log in cut.logs.items()
               if not set(log) <= set(self.last.logs[place])),
-            *(f"lost-commit: {name} was committed before the back-up" for name in backup.committed - cut.shown.keys())]
+            *(f"lost-commit: {name} was committed before the backup" for name in backup.committed - cut.shown.keys())]
 
 
 def ahead_of_data(cut):

@@ -23,7 +23,7 @@ import stored_transactions
 from cluster import Cluster, wait_for
 from load import fetch_offsets
 from messages import Client, batch
-from test_kcat import kcat
+from records.test_kcat import kcat
 
 CONFIG = {"tls": False, "offsets_topic_partitions": 1, "offsets_retention_minutes": 2**31 - 1,
           "compaction_check_ms": 100, "group_initial_rebalance_delay_ms": 0, "auto_create_topics": "false"}

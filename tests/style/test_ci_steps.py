@@ -33,7 +33,7 @@ class Run(unittest.TestCase):
     def test_every_sanitized_file_exists(self):
         (listed,) = re.findall(r"^sanitized=\((.+?)^\)", (ROOT / ".ci/run").read_text(), re.M | re.S)
         names = re.sub("#.*", "", listed).split()
-        self.assertEqual([name for name in names if not (ROOT / f"tests/integration/test_{name}.py").exists()], [])
+        self.assertEqual([name for name in names if not any(ROOT.glob(f"tests/integration/*/test_{name}.py"))], [])
 
 
 if __name__ == "__main__":

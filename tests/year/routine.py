@@ -113,6 +113,6 @@ def restore_a_topic(year):
 
 
 def back_up(fleet):
-    create, show, verify, _ = Section("BACKUP", "Back-ups").blocks[0].splitlines()
+    create, show, verify, _ = Section("BACKUP", "Backups").blocks[0].splitlines()
     options = f"verify --endpoint {fleet.bucket.endpoint} --credentials-file credentials"
     fleet.operator.type("\n".join([create, show, adapted(verify, {"verify": options})]))

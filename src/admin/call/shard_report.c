@@ -10,9 +10,9 @@
 #include "broker/controller/advertised_controller.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/own_profile.h"
+#include "broker/fitness/vote_watch.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
-#include "broker/reconcile/vote_watch.h"
 #include "broker/route/leader_table.h"
 
 #include <string.h>

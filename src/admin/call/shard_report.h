@@ -11,8 +11,8 @@
 #define ADMIN_CALL_SHARD_REPORT_H
 
 #include "broker/broker.h"
+#include "broker/fitness/vote_census.h"
 #include "broker/peer/peer_profile.h"
-#include "broker/reconcile/vote_census.h"
 #include "broker/state/fitness.h"
 
 #include <stdbool.h>

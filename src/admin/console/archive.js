@@ -1,4 +1,4 @@
-// Mirror topics, the tiers of tiered topics, and the last back-up.
+// Mirror topics, the tiers of tiered topics, and the last backup.
 import {h} from "./dom.js";
 import {bytes, clock, count, plural, span} from "./format.js";
 import {badge, figures} from "./parts.js";
@@ -37,4 +37,4 @@ export function totals(topics) {
 }
 
 export const lastBackup = ({backup, time_ms: nowMs}) => backup && h("span", {title: backup.id},
-  ` · last back-up ${span(Math.max(nowMs - backup.time_ms, 0) / 1000)} ago, ${bytes(backup.bytes)}`);
+  ` · last backup ${span(Math.max(nowMs - backup.time_ms, 0) / 1000)} ago, ${bytes(backup.bytes)}`);

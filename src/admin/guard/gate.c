@@ -14,9 +14,9 @@
 #include "broker/access/access.h"
 #include "broker/connection/admission.h"
 #include "broker/connection/client.h"
+#include "broker/login/jwks_keeper.h"
+#include "broker/login/sasl_facts.h"
 #include "broker/state/broker_process.h"
-#include "broker/state/jwks_keeper.h"
-#include "broker/state/sasl_facts.h"
 #include "cluster/credential.h"
 
 #include <gnutls/gnutls.h>

@@ -13,11 +13,11 @@
 #include "base/version.h"
 #include "broker/api/request_table.h"
 #include "broker/connection/request.h"
+#include "broker/fitness/vote_watch.h"
+#include "broker/login/jwks_keeper.h"
+#include "broker/ownership/archive_store.h"
 #include "broker/peer/certificate_watch.h"
-#include "broker/reconcile/vote_watch.h"
-#include "broker/state/archive_store.h"
 #include "broker/state/broker_process.h"
-#include "broker/state/jwks_keeper.h"
 #include "io/process.h"
 #include "io/turn_meter.h"
 
@@ -339,20 +339,20 @@ static const struct metric_row rows[] = {
     BROKER("flotilla_shards_with_hung_disk", "", "gauge", shards_with_hung_disk,
            "Shards whose flush makes no progress; other brokers count this broker as down."),
     BROKER_MS("flotilla_backup_timestamp_seconds", "", "gauge", backup_time_ms,
-              "Time of the newest whole back-up. 0 without one, and on all brokers but the "
+              "Time of the newest whole backup. 0 without one, and on all brokers but the "
               "controller leader."),
     BROKER("flotilla_backup_bytes", "", "gauge", backup_bytes,
-           "Size of the newest whole back-up, on the controller leader."),
+           "Size of the newest whole backup, on the controller leader."),
     BROKER("flotilla_backup_overdue", "", "gauge", backup_is_overdue,
-           "1 on the controller leader while a back-up is a whole backup_interval_ms late."),
+           "1 on the controller leader while a backup is a whole backup_interval_ms late."),
     BROKER("flotilla_archive_not_owned", "", "gauge", archive_is_not_owned,
            "1 while another cluster has claimed the archive, or the archive lacks this cluster's "
            "marker."),
     BROKER("flotilla_backup_unknown_bytes", "", "gauge", backup_unknown_bytes,
-           "Size of the objects that no back-up names and that are kept for now, on the controller "
+           "Size of the objects that no backup names and that are kept for now, on the controller "
            "leader."),
     BROKER("flotilla_backups_failed_total", "", "counter", backups_failed,
-           "Back-ups that this broker has begun as the controller leader, and not completed."),
+           "Backups that this broker has begun as the controller leader, and not completed."),
     BROKER("flotilla_compactions_total", "result=\"ok\"", "counter", compactions,
            "Compactions of partitions."),
     BROKER("flotilla_compactions_total", "result=\"error\"", "counter", compactions_failed, ""),

@@ -5,7 +5,7 @@
 #include "admin/monitor/readiness.h"
 
 #include "admin/call/shard_report.h"
-#include "broker/state/jwks_keeper.h"
+#include "broker/login/jwks_keeper.h"
 
 #include <stdio.h>
 #include <string.h>

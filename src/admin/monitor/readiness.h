@@ -13,7 +13,7 @@
 #define ADMIN_MONITOR_READINESS_H
 
 #include "broker/broker.h"
-#include "broker/reconcile/vote_census.h"
+#include "broker/fitness/vote_census.h"
 
 #include <stdbool.h>
 

@@ -7,7 +7,7 @@
 #include "admin/call/shard_report.h"
 #include "admin/monitor/readiness.h"
 #include "broker/config/config.h"
-#include "broker/reconcile/vote_watch.h"
+#include "broker/fitness/vote_watch.h"
 
 #include <jansson.h>
 #include <stdio.h>

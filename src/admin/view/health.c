@@ -107,7 +107,7 @@ static const struct problem_row {
     [BACKUP_FAILED] = {"backup_failed", false,
                        "The broker's log names the cause. Then run `flotilla backup create`."},
     [BACKUP_OVERDUE] = {"backup_overdue", false,
-                        "If back-ups take longer than backup_interval_ms, raise it, or "
+                        "If backups take longer than backup_interval_ms, raise it, or "
                         "archive_upload_bytes_per_second."},
     [DISK_LOW] = {"disk_low", false, MAKE_ROOM},
     [UPLOADS_BEHIND] = {"uploads_behind", false,
@@ -209,7 +209,7 @@ static void add_backup_failure(struct findings *findings, const struct view_brok
 {
     const struct wire_string told = broker->report.backup_failure;
     json_t *reason = told.length > 0 ? json_stringn(told.data, (size_t)told.length) : NULL;
-    add_problem(findings, BACKUP_FAILED, "The last work of broker %u on back-ups has failed%s%s.",
+    add_problem(findings, BACKUP_FAILED, "The last work of broker %u on backups has failed%s%s.",
                 broker->id, reason != NULL ? ": " : "",
                 reason != NULL ? json_string_value(reason) : "");
     json_decref(reason);
@@ -248,7 +248,7 @@ static void check_report(struct findings *findings, const struct view_broker *br
         add_backup_failure(findings, broker);
     }
     if (report->backup_is_overdue) {
-        add_problem(findings, BACKUP_OVERDUE, "The schedule has missed a back-up.");
+        add_problem(findings, BACKUP_OVERDUE, "The schedule has missed a backup.");
     }
     if (report->lacks_token_keys) {
         add_problem(findings, NO_TOKEN_KEYS,

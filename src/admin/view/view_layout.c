@@ -11,10 +11,10 @@
 #include "broker/api/topic/partition_status.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/own_profile.h"
+#include "broker/fitness/vote_watch.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_profile.h"
-#include "broker/reconcile/vote_watch.h"
 #include "broker/route/leader_table.h"
 #include "cluster/racks.h"
 

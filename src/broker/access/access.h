@@ -15,7 +15,7 @@
 #ifndef BROKER_ACCESS_ACCESS_H
 #define BROKER_ACCESS_ACCESS_H
 
-#include "broker/state/request_type.h"
+#include "broker/stats/request_type.h"
 #include "cluster/acl.h"
 #include "wire/cursor.h"
 #include "wire/error.h"

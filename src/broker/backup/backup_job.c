@@ -255,7 +255,7 @@ static void write_draft(struct backup_job *job)
 {
     if (job->manifest->length_bytes > MANIFEST_BYTES_MAX) {
         end(job, BACKUP_JOB_FAILED,
-            "the manifest is too large: make a full back-up, which has fewer objects");
+            "the manifest is too large: make a full backup, which has fewer objects");
     } else if (job->created.fault != NULL) {
         end(job, BACKUP_JOB_FAILED,
             "the archive lacks objects that brokers have uploaded: archive_url must name the "
@@ -298,7 +298,7 @@ static void judge_round(struct backup_job *job)
         end(job, BACKUP_JOB_FAILED, progress.obstacle);
         return;
     }
-    trace_info("back-up %s makes a new cut: %s", job->name, progress.obstacle);
+    trace_info("backup %s makes a new cut: %s", job->name, progress.obstacle);
     pause_then(job, ROUND_PAUSE_MS * NS_PER_MS << (job->futile_rounds - 1), start_round);
 }
 

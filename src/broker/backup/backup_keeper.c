@@ -120,7 +120,7 @@ static void note_failure(struct backup_keeper *keeper, struct retry *retry, cons
 static void note_unknown(struct backup_keeper *keeper, const struct catalog_unknown *unknown)
 {
     if (unknown->count > keeper->unknown.count) {
-        trace_warn("the archive has objects that no back-up names: %" PRIu64 " with %" PRIu64
+        trace_warn("the archive has objects that no backup names: %" PRIu64 " with %" PRIu64
                    " bytes, such as %s; they stay for archive_orphan_retention_ms",
                    unknown->count, unknown->bytes, unknown->example_key);
     }
@@ -134,7 +134,7 @@ static void swept(struct backup_job *job, enum backup_job_result result, const c
         note_unknown(keeper, &job->unknown);
     }
     if (result == BACKUP_JOB_FAILED) {
-        trace_warn("the controller cannot list or delete back-ups: %s", failure);
+        trace_warn("the controller cannot list or delete backups: %s", failure);
         note_failure(keeper, &keeper->sweep, failure);
     } else if (result == BACKUP_JOB_DONE) {
         uint64_t again_ns = io_now_ns(keeper->shard->loop) + UNKNOWN_SWEEP_NS;
@@ -163,7 +163,7 @@ static void swept_after_creation(struct backup_job *job, enum backup_job_result 
 static void add_backup(struct backup_keeper *keeper)
 {
     const struct backup_summary summary = keeper->job->created;
-    trace_info("back-up %s is complete: %" PRId64 " new bytes", summary.name,
+    trace_info("backup %s is complete: %" PRId64 " new bytes", summary.name,
                summary.uploaded_bytes);
     keeper->summaries =
         memory_reallocate(keeper->summaries, (keeper->summary_count + 1) * sizeof summary);
@@ -185,10 +185,10 @@ static void created(struct backup_job *job, enum backup_job_result result, const
         return;
     }
     if (result == BACKUP_JOB_FAILED) {
-        trace_warn("back-up %s has failed: %s", job->name, failure);
+        trace_warn("backup %s has failed: %s", job->name, failure);
         note_failure(keeper, &keeper->creation, failure);
     } else {
-        trace_info("back-up %s ends unfinished, because this broker no longer leads the controller",
+        trace_info("backup %s ends unfinished, because this broker no longer leads the controller",
                    job->name);
     }
     counter_add(&keeper->shard->stats.backups_failed, 1);
@@ -340,8 +340,8 @@ static enum wire_error check(struct broker_shard *shard, bool begins_job, const 
     }
     if (keeper == NULL || !has_level(shard)) {
         *message = keeper == NULL
-                       ? "Back-ups need archive_url in the config of every broker."
-                       : "Back-ups need flotilla.version 5: run `flotilla cluster upgrade`.";
+                       ? "Backups need archive_url in the config of every broker."
+                       : "Backups need flotilla.version 5: run `flotilla cluster upgrade`.";
         return WIRE_ERROR_INVALID_CONFIG;
     }
     if (keeper->summaries == NULL && keeper->failure[0] != '\0') {
@@ -349,7 +349,7 @@ static enum wire_error check(struct broker_shard *shard, bool begins_job, const 
         return WIRE_ERROR_KAFKA_STORAGE_ERROR;
     }
     if (keeper->summaries == NULL || (begins_job && keeper->job != NULL)) {
-        *message = "The controller is busy with back-ups.";
+        *message = "The controller is busy with backups.";
         return WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
     }
     return WIRE_ERROR_NONE;
@@ -411,7 +411,7 @@ enum wire_error backup_keeper_delete(struct broker_shard *shard, struct wire_str
         }
     }
     if (error == WIRE_ERROR_NONE) {
-        *message = "There is no such back-up.";
+        *message = "There is no such backup.";
     }
     return error != WIRE_ERROR_NONE ? error : WIRE_ERROR_RESOURCE_NOT_FOUND;
 }

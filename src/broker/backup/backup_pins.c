@@ -10,8 +10,8 @@
 #include "broker/backup/backup_proof.h"
 #include "broker/backup/partition_pin.h"
 #include "broker/coordinator/coordinator.h"
+#include "broker/ownership/archive_store.h"
 #include "broker/partition/partition.h"
-#include "broker/state/archive_store.h"
 #include "broker/tier/range_upload.h"
 #include "txn/txn.h"
 

@@ -442,7 +442,7 @@ static const struct config_row rows[] = {
          "Highest rate at which this broker fills new replicas on other brokers. 0: no limit."),
 
     TEXT("archive_url", archive_url, "", "",
-         "Place of back-ups and tiered storage (docs/operating/ARCHIVE.md): file:///whole/path or "
+         "Place of backups and tiered storage (docs/operating/ARCHIVE.md): file:///whole/path or "
          "s3://bucket/prefix. Set the same value on every broker. Empty: no archive."),
     TEXT("archive_endpoint", archive_endpoint, "", "",
          "S3 server of the bucket, as https://host[:port] or http://host[:port]."),
@@ -475,15 +475,15 @@ static const struct config_row rows[] = {
     UINT("archive_upload_bytes_per_second", archive_upload_bytes_per_second, "0", 0, INT64_MAX, "",
          "Highest rate of this broker's uploads to the archive. 0: no limit."),
     UINT("backup_interval_ms", backup_interval_ms, "0", 0, UINT32_MAX, "",
-         "Time from one back-up to the next (docs/operating/BACKUP.md). The value of the "
+         "Time from one backup to the next (docs/operating/BACKUP.md). The value of the "
          "controller leader counts. 0: no schedule."),
     UINT("backup_keep", backup_keep, "0", 0, 100000, "",
-         "Number of whole back-ups that the controller leader keeps; it deletes all older ones. 0: "
+         "Number of whole backups that the controller leader keeps; it deletes all older ones. 0: "
          "all stay."),
     UINT("backup_retry_ms", backup_retry_ms, "600000", 0, UINT32_MAX, "",
-         "Time for which a running back-up waits for an archive that is down, before it fails."),
+         "Time for which a running backup waits for an archive that is down, before it fails."),
     TEXT("backup_exclude_topics", backup_exclude_topics, "", "",
-         "Topics that back-ups leave out, between commas; * stands for any text. The value of the "
+         "Topics that backups leave out, between commas; * stands for any text. The value of the "
          "controller leader counts."),
 
     UINT(
@@ -535,7 +535,7 @@ static const struct {
     {"delayed_records_max", "Delayed messages"},
     {"heartbeat_ms", "Leaders and replicas"},
     {"archive_url", "The archive"},
-    {"backup_interval_ms", "Back-ups"},
+    {"backup_interval_ms", "Backups"},
     {"disk_reserve_bytes", "Disk"},
 };
 

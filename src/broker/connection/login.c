@@ -15,9 +15,9 @@
 #include "base/memory.h"
 #include "broker/connection/admission.h"
 #include "broker/connection/connection_internal.h"
+#include "broker/login/jwks_keeper.h"
+#include "broker/login/sasl_facts.h"
 #include "broker/state/broker_shard.h"
-#include "broker/state/jwks_keeper.h"
-#include "broker/state/sasl_facts.h"
 #include "cluster/credential.h"
 
 #include <string.h>

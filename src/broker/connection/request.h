@@ -20,7 +20,7 @@
 #include "base/buf.h"
 #include "base/list.h"
 #include "broker/quota/quota.h"
-#include "broker/state/request_type.h"
+#include "broker/stats/request_type.h"
 #include "wire/cursor.h"
 #include "wire/writer.h"
 

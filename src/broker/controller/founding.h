@@ -24,7 +24,7 @@
 #ifndef BROKER_CONTROLLER_FOUNDING_H
 #define BROKER_CONTROLLER_FOUNDING_H
 
-#include "broker/state/data_directory.h"
+#include "broker/identity/data_directory.h"
 #include "broker/state/shard_service.h"
 
 #include <stdbool.h>

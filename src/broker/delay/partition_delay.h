@@ -10,8 +10,8 @@
 #ifndef BROKER_DELAY_PARTITION_DELAY_H
 #define BROKER_DELAY_PARTITION_DELAY_H
 
+#include "broker/clock/steady_clock.h"
 #include "broker/partition/partition_state.h"
-#include "broker/state/steady_clock.h"
 #include "delay/progress.h"
 
 /* With clocks further apart, a stamp would be a guess. */

@@ -9,9 +9,9 @@
 #include "base/list.h"
 #include "base/memory.h"
 #include "base/trace.h"
-#include "broker/state/ballast.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/broker_shard.h"
+#include "io/ballast.h"
 
 #include <errno.h>
 #include <inttypes.h>

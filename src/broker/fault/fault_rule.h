@@ -8,7 +8,7 @@
 #ifndef BROKER_FAULT_FAULT_RULE_H
 #define BROKER_FAULT_FAULT_RULE_H
 
-#include "broker/state/request_type.h"
+#include "broker/stats/request_type.h"
 #include "wire/error.h"
 
 #include <stdatomic.h>

@@ -1,4 +1,5 @@
-# The cluster's ownership of its archive.
+# The broker's object store, and the cluster's ownership of that archive.
 broker_sources += files(
   'archive_owner.c',
+  'archive_store.c',
 )

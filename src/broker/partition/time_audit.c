@@ -5,11 +5,11 @@
 #include "broker/partition/time_audit.h"
 
 #include "base/memory.h"
+#include "broker/identity/data_directory.h"
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/record_read.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
-#include "broker/state/data_directory.h"
 #include "cluster/feature.h"
 
 #define READ_BYTES (1u << 20)

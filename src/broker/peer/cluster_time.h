@@ -2,7 +2,7 @@
  *
  * cluster_time.h -- the time by the clocks of most brokers, for delayed records.
  *
- * Each answer to a ping tells the time of its broker (state/steady_clock.h).  The median of these
+ * Each answer to a ping tells the time of its broker (clock/steady_clock.h).  The median of these
  * times and the own is right as long as fewer than half of the clocks are wrong.
  *
  * Locality: any shard, by its own links.
@@ -10,7 +10,7 @@
 #ifndef BROKER_PEER_CLUSTER_TIME_H
 #define BROKER_PEER_CLUSTER_TIME_H
 
-#include "broker/state/steady_clock.h"
+#include "broker/clock/steady_clock.h"
 
 struct broker_shard;
 

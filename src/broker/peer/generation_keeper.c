@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "broker/disk/disk_probe.h"
-#include "broker/peer/generation_store.h"
+#include "broker/identity/generation_store.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"

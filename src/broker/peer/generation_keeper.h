@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * generation_keeper.h -- raises the generations of this broker's data directory
- * (state/own_generations.h), and stores them with those of the other brokers (state/generations.h).
+ * (identity/own_generations.h), and stores them with those of the other brokers
+ * (identity/generations.h).
  *
  * Generations rise only while other brokers are connected, so a single broker writes nothing.
  *
@@ -10,7 +11,7 @@
 #ifndef BROKER_PEER_GENERATION_KEEPER_H
 #define BROKER_PEER_GENERATION_KEEPER_H
 
-#include "broker/state/own_generations.h"
+#include "broker/identity/own_generations.h"
 #include "broker/state/shard_service.h"
 
 #include <stdint.h>

@@ -4,7 +4,6 @@ broker_sources += files(
   'cidr.c',
   'cluster_time.c',
   'generation_keeper.c',
-  'generation_store.c',
   'given_up_directories.c',
   'given_up_judgement.c',
   'live_brokers.c',

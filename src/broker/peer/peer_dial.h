@@ -13,8 +13,8 @@
 #define BROKER_PEER_PEER_DIAL_H
 
 #include "base/uuid.h"
+#include "broker/identity/generations.h"
 #include "broker/peer/peer_profile.h"
-#include "broker/state/generations.h"
 #include "cluster/cluster.h"
 #include "io/stream.h"
 

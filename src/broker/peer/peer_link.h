@@ -28,10 +28,10 @@
 
 #include "base/buf.h"
 #include "base/uuid.h"
+#include "broker/clock/steady_clock.h"
 #include "broker/peer/peer_request_frame.h"
 #include "broker/state/fitness.h"
 #include "broker/state/shard_service.h"
-#include "broker/state/steady_clock.h"
 #include "cluster/cluster.h"
 #include "io/stream.h"
 #include "wire/cursor.h"

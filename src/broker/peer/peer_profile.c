@@ -4,7 +4,7 @@
  */
 #include "broker/peer/peer_profile.h"
 
-#include "broker/state/request_type.h"
+#include "broker/stats/request_type.h"
 #include "wire/broker_profile.h"
 
 #include <stdio.h>

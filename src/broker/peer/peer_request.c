@@ -13,7 +13,7 @@
 #include "broker/peer/peer_dial.h"
 #include "broker/peer/peer_request_frame.h"
 #include "broker/state/broker_process.h"
-#include "broker/state/request_type.h"
+#include "broker/stats/request_type.h"
 
 #define CONNECT_MS 5000
 #define CORRELATION_POSITION 8

@@ -13,7 +13,7 @@
 #ifndef BROKER_QUOTA_QUOTA_H
 #define BROKER_QUOTA_QUOTA_H
 
-#include "broker/state/quota_state.h"
+#include "broker/stats/quota_state.h"
 #include "wire/cursor.h"
 #include "wire/writer.h"
 

@@ -13,7 +13,7 @@
 #ifndef BROKER_ROUTE_SHARD_CALL_H
 #define BROKER_ROUTE_SHARD_CALL_H
 
-#include "broker/state/quota_state.h"
+#include "broker/stats/quota_state.h"
 #include "io/shard.h"
 
 #include <stddef.h>

@@ -9,10 +9,10 @@
 #define BROKER_STATE_BROKER_PROCESS_H
 
 #include "base/budget.h"
+#include "broker/identity/data_directory.h"
+#include "broker/identity/own_generations.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/client_listener.h"
-#include "broker/state/data_directory.h"
-#include "broker/state/own_generations.h"
 
 #include <stdatomic.h>
 

@@ -7,8 +7,8 @@
 #ifndef BROKER_STATE_DATA_AGE_H
 #define BROKER_STATE_DATA_AGE_H
 
+#include "broker/clock/steady_clock.h"
 #include "broker/state/shard_service.h"
-#include "broker/state/steady_clock.h"
 
 extern const struct shard_service data_age_service;
 

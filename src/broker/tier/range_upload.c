@@ -9,9 +9,9 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "broker/ownership/archive_store.h"
 #include "broker/partition/partition_hold.h"
 #include "broker/partition/partition_state.h"
-#include "broker/state/archive_store.h"
 
 #include <errno.h>
 #include <string.h>

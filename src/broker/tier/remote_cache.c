@@ -20,9 +20,9 @@
 #include "base/map.h"
 #include "base/memory.h"
 #include "base/trace.h"
+#include "broker/ownership/archive_store.h"
 #include "broker/partition/partition_state.h"
 #include "broker/partition/partition_tier.h"
-#include "broker/state/archive_store.h"
 #include "broker/state/broker_process.h"
 
 #include <inttypes.h>

@@ -111,9 +111,9 @@ bool backup_place_choose(struct io_store *store, const struct uuid *cluster_id, 
     }
     memory_free(places);
     if (is_listed && !is_found) {
-        tool_fail("the archive has no back-up%s%s", name != NULL ? " " : "", tool_shown(name));
+        tool_fail("the archive has no backup%s%s", name != NULL ? " " : "", tool_shown(name));
     } else if (is_listed && is_ambiguous) {
-        tool_fail("the archive has back-ups of several clusters: name one of those that "
+        tool_fail("the archive has backups of several clusters: name one of those that "
                   "`flotilla backup list --from URL` shows");
     }
     return is_listed && is_found && !is_ambiguous;
@@ -149,7 +149,7 @@ static const char *decode(struct backup *backup, const struct backup_place *plac
     }
     if (!wire_string_equal(record->name, place->name) ||
         !uuid_equal(&record->cluster_id, &place->cluster_id)) {
-        return "the manifest is that of another back-up";
+        return "the manifest is that of another backup";
     }
     if (!cluster_snapshot_restore(backup->metadata, record->metadata.data,
                                   (size_t)record->metadata.length)) {

@@ -45,7 +45,7 @@ int16_t restore_request_skip(struct admin_client *admin, int64_t wanted_id, int6
         }
         if (response.next_producer_id - *next_id < UINT32_MAX &&
             ++small_skips == SKIPS_WITHOUT_HINT) {
-            fputs("Below feature level 7 the cluster skips the back-up's producer ids slowly.  If "
+            fputs("Below feature level 7 the cluster skips the backup's producer ids slowly.  If "
                   "all brokers support that level, run `flotilla cluster upgrade` now.\n",
                   stderr);
         }

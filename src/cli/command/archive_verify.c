@@ -116,7 +116,7 @@ const struct tool_command command_archive_verify = {
     .text = "Reads all records that tiered topics have in the archive alone.",
     .details = "The leaders download and check them, except those that are in their caches. "
                "A partition ends at its first unreadable offset, and the exit status is then 1. "
-               "The command reads no back-up; use flotilla backup verify for those.",
+               "The command reads no backup; use flotilla backup verify for those.",
     .examples = TOOL_EXAMPLES("flotilla archive verify events"),
     .positionals_max = TOOL_ANY_COUNT,
     .run = run_archive_verify,

@@ -30,7 +30,7 @@
 static bool may_repeat(const struct admin_client *admin, int16_t error, int64_t *deadline_ms)
 {
     if (error == WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS) {
-        progress_show("waiting until the controller has finished other work on back-ups");
+        progress_show("waiting until the controller has finished other work on backups");
         *deadline_ms = units_monotonic_ms() + admin->options->timeout_ms;
     } else if (error != WIRE_ERROR_NOT_CONTROLLER || units_monotonic_ms() >= *deadline_ms) {
         return false;
@@ -49,7 +49,7 @@ static bool describe(struct admin_client *admin, struct describe_backups_respons
     } while (!admin->is_refused &&
              may_repeat(admin, has_response ? response->error_code : WIRE_ERROR_NOT_CONTROLLER,
                         &deadline_ms));
-    return (has_response ? admin_check_error("cannot list the back-ups", response->error_code,
+    return (has_response ? admin_check_error("cannot list the backups", response->error_code,
                                              response->error_message)
                          : admin_report(admin)) == TOOL_DONE;
 }
@@ -75,7 +75,7 @@ static const char *run_once(struct admin_client *admin, const struct alter_backu
             return name;
         }
         if (state->partitions > 0) {
-            progress_show("back-up %s: %d of %d partitions, %s", tool_shown(name), state->finished,
+            progress_show("backup %s: %d of %d partitions, %s", tool_shown(name), state->finished,
                           state->partitions, units_size(state->uploaded_bytes).text);
         }
         progress_pause(POLL_MS);
@@ -138,7 +138,7 @@ static int run_backup_create(const struct tool_options *options)
 {
     const struct alter_backups_request request = {.deleted_name = wire_string_from(NULL),
                                                   .is_full = tool_has_flag(options, "--full")};
-    const char *subject = "cannot make a back-up";
+    const char *subject = "cannot make a backup";
     struct describe_backups_response state;
     const char *name = run_job(options->admin, &request, subject, &state);
     if (name == NULL) {
@@ -149,11 +149,11 @@ static int run_backup_create(const struct tool_options *options)
         return admin_check_error(subject, WIRE_ERROR_UNKNOWN_SERVER_ERROR, backup->fault);
     }
     if (wire_string_equal(state.failed_name, name)) {
-        admin_check_error("the back-up is whole, but the clean-up after it has failed",
+        admin_check_error("the backup is whole, but the clean-up after it has failed",
                           WIRE_ERROR_UNKNOWN_SERVER_ERROR, state.failure);
     }
     return tool_report(options, row_of(backup, &state.cluster_id),
-                       "made back-up %s: %s, of which %s are new\n", tool_shown(name),
+                       "made backup %s: %s, of which %s are new\n", tool_shown(name),
                        units_size(backup->bytes).text, units_size(backup->uploaded_bytes).text);
 }
 
@@ -162,16 +162,16 @@ static int run_backup_delete(const struct tool_options *options)
     const struct alter_backups_request request = {
         .deleted_name = wire_string_from(tool_positional(options, 0))};
     if (request.deleted_name.length < 0) {
-        return tool_usage("backup delete needs the name of a back-up");
+        return tool_usage("backup delete needs the name of a backup");
     }
-    const char *subject = "cannot delete the back-up";
+    const char *subject = "cannot delete the backup";
     struct describe_backups_response state;
     const char *name = run_job(options->admin, &request, subject, &state);
     if (name == NULL) {
         return TOOL_FAILED;
     }
     return tool_report(options, json_pack("{so}", "name", tool_json_text(name)),
-                       "deleted back-up %s\n", tool_shown(name));
+                       "deleted backup %s\n", tool_shown(name));
 }
 
 /* ---- list ---- */
@@ -285,7 +285,7 @@ static void note_omitted_topics(const struct backup *backup)
     while ((topic = cluster_topic_next(backup->metadata, &position)) != NULL) {
         if (!topic->is_internal &&
             manifest_find(&backup->manifest.record, topic->partitions[0].raft_group_id) == NULL) {
-            tool_fail("the back-up leaves out topic %s", topic->name);
+            tool_fail("the backup leaves out topic %s", topic->name);
         }
     }
 }
@@ -297,14 +297,14 @@ static int verify(const struct tool_options *options, struct io_store *store,
     int status = TOOL_FAILED;
     size_t fault_count = 0;
     if (!backup_load(&backup, store, place)) {
-        tool_fail("back-up %s has no usable manifest: %s", place->name, backup.error);
+        tool_fail("backup %s has no usable manifest: %s", place->name, backup.error);
     } else if ((fault_count = verify_objects(store, &backup)) > 0) {
-        tool_fail("back-up %s cannot be read whole (%zu %s): `flotilla backup create --full` makes "
+        tool_fail("backup %s cannot be read whole (%zu %s): `flotilla backup create --full` makes "
                   "one that shares no object with it",
                   place->name, fault_count, fault_count == 1 ? "fault" : "faults");
     } else {
         note_omitted_topics(&backup);
-        status = tool_report(options, row_of_manifest(&backup, place), "back-up %s is whole: %s\n",
+        status = tool_report(options, row_of_manifest(&backup, place), "backup %s is whole: %s\n",
                              place->name,
                              units_size(manifest_object_bytes(&backup.manifest.record)).text);
     }
@@ -337,8 +337,8 @@ const struct tool_command command_backup_create = {
     .group = "backup",
     .name = "create",
     .usage = "",
-    .text = "Makes a consistent back-up in the cluster's archive, and waits for it.",
-    .details = "The brokers need archive_url.  They upload only what earlier back-ups lack,\n"
+    .text = "Makes a consistent backup in the cluster's archive, and waits for it.",
+    .details = "The brokers need archive_url.  They upload only what earlier backups lack,\n"
                "and go on when the tool is interrupted.",
     .options = TOOL_OPTIONS({"--full", 0, NULL, "upload everything again"}),
     .examples = TOOL_EXAMPLES("flotilla backup create"),
@@ -350,9 +350,9 @@ const struct tool_command command_backup_list = {
     .name = "list",
     .alias = "ls",
     .usage = "",
-    .text = "Lists the back-ups, the oldest first.",
-    .details = "A name is the time of its back-up in UTC.  SIZE counts all that a restore reads,\n"
-               "and NEW what this back-up has uploaded.",
+    .text = "Lists the backups, the oldest first.",
+    .details = "A name is the time of its backup in UTC.  SIZE counts all that a restore reads,\n"
+               "and NEW what this backup has uploaded.",
     .options =
         TOOL_OPTIONS({"--from", 0, "URL", "read this archive, and ask no broker"}, ARCHIVE_OPTIONS),
     .examples =
@@ -364,7 +364,7 @@ const struct tool_command command_backup_verify = {
     .group = "backup",
     .name = "verify",
     .usage = "[NAME]",
-    .text = "Reads a whole back-up, by default the newest, and checks every checksum.",
+    .text = "Reads a whole backup, by default the newest, and checks every checksum.",
     .details = "The tool reads the archive itself, so it needs the directory or the keys.",
     .options = TOOL_OPTIONS({"--from", 0, "URL", "the archive (default: that of the cluster)"},
                             ARCHIVE_OPTIONS),
@@ -379,7 +379,7 @@ const struct tool_command command_backup_delete = {
     .group = "backup",
     .name = "delete",
     .usage = "NAME",
-    .text = "Deletes a back-up, and the objects that no other one needs.",
+    .text = "Deletes a backup, and the objects that no other one needs.",
     .examples = TOOL_EXAMPLES("flotilla backup delete 20261227-051300-123"),
     .positionals_max = 1,
     .run = run_backup_delete,

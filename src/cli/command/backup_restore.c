@@ -96,7 +96,7 @@ static void print_preview(const json_t *preview)
                                                   {">SIZE OF A REPLICA", .size = "bytes"},
                                                   {0}};
     table_print(json_object_get(preview, "new_topics"), columns);
-    printf("The cluster accepts the topics and configs of back-up %s; nothing was changed.\n"
+    printf("The cluster accepts the topics and configs of backup %s; nothing was changed.\n"
            "Not examined: free disk space, retention, and the records (flotilla backup verify).\n",
            member_text(preview, "name"));
 }
@@ -134,13 +134,13 @@ static int run_steps(struct restore *restore, const char *name)
     }
     if (!(restore->is_promoting || restore_fill(restore)) || !restore_promote(restore)) {
         return tool_fail(
-            "the restore of back-up %s is not finished: remove the cause and repeat the command, "
+            "the restore of backup %s is not finished: remove the cause and repeat the command, "
             "or delete the topics that it has made",
             name);
     }
     progress_end();
     return tool_report(restore->admin->options, summary_of(restore, name),
-                       "restored %d %s from back-up %s, as of %s\n", restore->topic_count,
+                       "restored %d %s from backup %s, as of %s\n", restore->topic_count,
                        restore->topic_count == 1 ? "topic" : "topics", name,
                        units_time(restore->manifest->cut_ms).text);
 }
@@ -164,7 +164,7 @@ static int restore_from(struct admin_client *admin, struct io_store *store,
         status = run_steps(&restore, place->name);
         map_free(&restore.topics_by_old_name);
     } else {
-        status = tool_fail("back-up %s has no usable manifest: %s", place->name, backup.error);
+        status = tool_fail("backup %s has no usable manifest: %s", place->name, backup.error);
     }
     backup_free(&backup);
     return status;
@@ -200,7 +200,7 @@ const struct tool_command command_backup_restore = {
     .group = "backup",
     .name = "restore",
     .usage = "[NAME] --from URL",
-    .text = "Restores a back-up, by default the newest, into an empty cluster.",
+    .text = "Restores a backup, by default the newest, into an empty cluster.",
     .details = "Records keep their offsets, and open transactions are aborted.  The topics take\n"
                "no writes until all is there.  After a failure, repeat the command.",
     .options = TOOL_OPTIONS(

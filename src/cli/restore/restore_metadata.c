@@ -37,7 +37,7 @@ static bool check_authorization(struct admin_client *admin)
     int status = acl_request_describe(admin, &filter, found);
     acl_table_free(found);
     return status == TOOL_DONE ||
-           tool_fail("the back-up has ACLs, which need a cluster with authorization: "
+           tool_fail("the backup has ACLs, which need a cluster with authorization: "
                      "--without-acls leaves them out; nothing was changed") == TOOL_DONE;
 }
 
@@ -53,7 +53,7 @@ bool restore_check_user(struct restore *restore)
     return response.is_super_user
                ? check_authorization(restore->admin)
                : tool_fail(
-                     "the ACLs of the back-up could take away your rights: restore as first_admin "
+                     "the ACLs of the backup could take away your rights: restore as first_admin "
                      "or as one of super_users; nothing was changed") == TOOL_DONE;
 }
 

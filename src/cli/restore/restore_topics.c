@@ -97,7 +97,7 @@ static bool add_topic(struct restore *restore, const struct cluster_topic *old, 
     }
     if (listed < old->partition_count) {
         return listed == 0 ||
-               tool_fail("the back-up lacks partitions of topic %s", old->name) == TOOL_DONE;
+               tool_fail("the backup lacks partitions of topic %s", old->name) == TOOL_DONE;
     }
     struct restored_topic *topic = &restore->topics[restore->topic_count++];
     *topic = (struct restored_topic){.old = old, .name = name};
@@ -112,7 +112,7 @@ static bool refuse_topic(const struct restore *restore, const char *name, const 
 {
     const char *backup = backup_name_of(restore->admin, source);
     if (backup != NULL) {
-        tool_fail("topic %s belongs to another, unfinished restore from back-up %s: repeat that "
+        tool_fail("topic %s belongs to another, unfinished restore from backup %s: repeat that "
                   "one, or delete its topics",
                   name, backup);
     } else if (restore->is_whole) {
@@ -135,7 +135,7 @@ static bool check_delay_target(const struct restore *restore, const struct resto
         admin_find_topic(restore->admin, wire_string_from(target)) == NULL) {
         return true;
     }
-    return tool_fail("%s would forward all messages that waited at the time of the back-up, and %s "
+    return tool_fail("%s would forward all messages that waited at the time of the backup, and %s "
                      "may have them already: confirm that with --config delay.target=%s, or "
                      "restore a copy that forwards nothing with --as",
                      topic->name, target, target) == TOOL_DONE;
@@ -175,7 +175,7 @@ bool restore_choose_topics(struct restore *restore, const char *name, const char
         }
     }
     if (name != NULL && restore->topic_count == 0) {
-        return tool_fail("the back-up has no topic %s", name) == TOOL_DONE;
+        return tool_fail("the backup has no topic %s", name) == TOOL_DONE;
     }
     const struct config_values *configs = restore_read_configs(restore);
     return configs != NULL && check_cluster(restore, configs) &&

@@ -18,7 +18,7 @@ from cluster import Cluster, Loopback, PortLease, wait_for
 from confluent_kafka.admin import AdminClient, NewTopic, PartitionMetadata
 from kafka import CLUSTER_ID, SMALL_JVM
 from slow_disk import SlowDisk
-from test_full_disk import SmallDisk
+from storage.test_full_disk import SmallDisk
 
 PATIENCE_SECONDS = 180
 FOUNDERS = (1, 2, 3)

@@ -53,8 +53,8 @@ test('broker_forward', executable('test_forward', 'test_forward.c', 'loop_turn.c
   dependencies: [base_dependency, io_dependency, wire_dependency, raft_dependency, cluster_dependency,
                  consumer_dependency, producer_dependency, cmocka_dependency]), suite: 'unit')
 test('broker_peer_dial', executable('test_peer_dial', 'test_peer_dial.c', 'loop_turn.c',
-  '../../../src/broker/peer/peer_profile.c', '../../../src/broker/state/generations.c', '../../../src/broker/peer/peer_origin.c',
-  '../../../src/broker/state/own_generations.c',
+  '../../../src/broker/peer/peer_profile.c', '../../../src/broker/identity/generations.c', '../../../src/broker/peer/peer_origin.c',
+  '../../../src/broker/identity/own_generations.c',
   '../../../src/broker/peer/peer_dial.c', '../../../src/broker/peer/peer_request_frame.c',
   '../../../src/broker/peer/peer_guard.c', '../../../src/broker/peer/cidr.c', '../../../src/broker/peer/given_up_judgement.c',
   include_directories: source_include,
@@ -63,8 +63,8 @@ test('broker_peer_dial', executable('test_peer_dial', 'test_peer_dial.c', 'loop_
 test('broker_lasting_delay', executable('test_lasting_delay', 'test_lasting_delay.c', '../../../src/broker/state/lasting_delay.c',
   include_directories: source_include, dependencies: [cmocka_dependency]), suite: 'unit')
 test('broker_peer_link', executable('test_peer_link', 'test_peer_link.c', 'loop_turn.c', '../../../src/broker/state/lasting_delay.c',
-  '../../../src/broker/peer/peer_profile.c', '../../../src/broker/state/generations.c', '../../../src/broker/peer/peer_origin.c',
-  '../../../src/broker/state/own_generations.c',
+  '../../../src/broker/peer/peer_profile.c', '../../../src/broker/identity/generations.c', '../../../src/broker/peer/peer_origin.c',
+  '../../../src/broker/identity/own_generations.c',
   '../../../src/broker/peer/peer_link.c', '../../../src/broker/peer/peer_dial.c', '../../../src/broker/peer/live_brokers.c',
   '../../../src/broker/peer/peer_request_frame.c', '../../../src/broker/peer/peer_guard.c', '../../../src/broker/peer/cidr.c',
   '../../../src/broker/peer/given_up_judgement.c', include_directories: source_include,

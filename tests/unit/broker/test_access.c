@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * test_access.c -- tests that every request has its rights, and the rules of authorization that
- * depend on the moment.  tests/integration/test_authorization.py tries every request from outside.
+ * depend on the moment.  tests/integration/access/test_authorization.py tries every request from
+ * outside.
  */
 #include "broker/access/access.h"
 #include "broker/api/request_dispatch.h"

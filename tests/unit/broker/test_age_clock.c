@@ -3,8 +3,8 @@
  * test_age_clock.c -- tests the clock for retention with a wall clock that jumps, starts wrong, or
  * is corrected: no record is deleted too early.
  */
-#include "broker/state/age_clock.h"
-#include "broker/state/steady_clock.h"
+#include "broker/clock/age_clock.h"
+#include "broker/clock/steady_clock.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

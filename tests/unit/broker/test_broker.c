@@ -6,7 +6,7 @@
 #include "broker/broker.h"
 #include "broker/config/config_table.h"
 #include "broker/first_start.h"
-#include "broker/state/data_directory.h"
+#include "broker/identity/data_directory.h"
 
 #include "base/buf.h"
 #include "base/crc32c.h"

@@ -4,7 +4,7 @@
  */
 #include "../io/directory.h"
 
-#include "broker/state/data_directory.h"
+#include "broker/identity/data_directory.h"
 #include "io/file.h"
 #include "replica/commit_checkpoint_file.h"
 

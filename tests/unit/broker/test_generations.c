@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "broker/peer/generation_store.h"
+#include "broker/identity/generation_store.h"
 #include "replica/commit_checkpoint_file.h"
 
 #include <cmocka.h>

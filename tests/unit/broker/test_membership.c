@@ -11,7 +11,7 @@
 #include "base/prng.h"
 #include "broker/controller/controller_members.h"
 #include "broker/controller/founding.h"
-#include "broker/reconcile/vote_census.h"
+#include "broker/fitness/vote_census.h"
 #include "cluster/feature.h"
 #include "cluster/racks.h"
 

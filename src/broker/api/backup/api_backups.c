@@ -28,7 +28,7 @@ void api_alter_backups(struct request *request, struct alter_backups_request *bo
     }
     if (error == WIRE_ERROR_NONE) {
         error = backup_keeper_status(shard, &status, &message);
-        audit_change(request, "ordered %sback-up %s", deletes ? "the deletion of " : "",
+        audit_change(request, "ordered %sbackup %s", deletes ? "the deletion of " : "",
                      status.work_name);
     }
     alter_backups_respond(request, &(struct alter_backups_response){

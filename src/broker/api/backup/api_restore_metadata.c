@@ -39,7 +39,7 @@ static void audit_item(struct metadata_write *write, uint32_t item,
                        const struct cluster_change *change)
 {
     (void)change;
-    audit_change(write->request, "%s of a back-up",
+    audit_change(write->request, "%s of a backup",
                  item == CREDENTIALS ? "added the users" : "skipped producer ids");
 }
 

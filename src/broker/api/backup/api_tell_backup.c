@@ -14,6 +14,6 @@ void api_tell_backup(struct request *request)
     if (backup_message_serve(request->shard, request->peer_broker_id, body)) {
         request_end(request);
     } else {
-        request_drop_malformed(request, "a call for a back-up is invalid");
+        request_drop_malformed(request, "a call for a backup is invalid");
     }
 }

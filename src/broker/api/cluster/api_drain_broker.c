@@ -4,7 +4,7 @@
  * lets it lead again.
  *
  * The response leaves when the mark is committed.  The broker then transfers its leaderships
- * (reconcile/leader_drain.h).
+ * (fitness/leader_drain.h).
  *
  * Locality: shard 0 of the controller leader; other brokers respond with NOT_CONTROLLER.
  */

@@ -10,15 +10,15 @@
 #include "broker/connection/admission.h"
 #include "broker/disk/disk_probe.h"
 #include "broker/disk/disk_space.h"
+#include "broker/fitness/fitness_watch.h"
+#include "broker/login/jwks_keeper.h"
 #include "broker/ownership/archive_owner.h"
 #include "broker/partition/partition.h"
 #include "broker/peer/certificate_watch.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_mesh.h"
-#include "broker/reconcile/fitness_watch.h"
 #include "broker/report/broker_report.h"
 #include "broker/state/broker_process.h"
-#include "broker/state/jwks_keeper.h"
 
 static int32_t fewest_certificate_days(const struct broker_shard *shard)
 {

@@ -50,7 +50,7 @@ void api_restore_schemas(struct request *request, struct restore_schemas_request
         call.records[i].value = body->records[i].value;
     }
     if (!body->is_dry_run) {
-        audit_change(request, "sent %d records of a back-up to the schema registry",
+        audit_change(request, "sent %d records of a backup to the schema registry",
                      body->records_count);
     }
     registry_call(request->shard, &call, restored, request);

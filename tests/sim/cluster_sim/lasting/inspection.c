@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "broker/connection/nested_request.h"
 #include "broker/controller/membership_step.h"
-#include "broker/reconcile/vote_watch.h"
+#include "broker/fitness/vote_watch.h"
 #include "broker/route/leader_table.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
