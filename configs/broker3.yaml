@@ -21,5 +21,8 @@ peer_tls_key: ./run/certs/broker3.key
 # For trials: the console at localhost changes the cluster without a login.
 console_open_changes: true
 
+# For trials: retention and tiered storage show their effect within seconds.
+retention_check_ms: 2000
+
 # Three brokers share this machine; a broker that has one to itself leaves this out (one shard a core).
 shards: 1
