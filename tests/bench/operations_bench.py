@@ -3,7 +3,11 @@
 
     FLOTILLA_BUILD=build tests/bench/operations_bench.py [ROW ...] [--systems flotilla kafka kafka-flush]
 
-docs/reference/BENCHMARKS.md has the method. The status is 1 if Flotilla misses a target, or if a row fails one of its checks.
+Kafka's Java producer, with its defaults, sends 20 records a second to each of 12 partitions with three replicas. The pause is the
+longest time that any record waits for its acknowledgement. Kafka has min.insync.replicas=2, default timeouts and heaps of 512 MB.
+The run needs Java, Maven, mount namespaces and 7 GB on the memory disk.
+
+The status is 1 if Flotilla misses a target, or if a row fails one of its checks.
 """
 import argparse
 import pathlib

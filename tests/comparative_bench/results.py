@@ -11,6 +11,8 @@ from usage import Usage, median_usage
 OURS = "Flotilla"
 PART = re.compile(r"(?P<mark><!-- rows(?P<memory> on a memory disk)?: (?P<rows>[\w ]+) -->\n)"
                   r"(?P<table>.*?)(?P<end><!-- end -->)", re.DOTALL)
+# The page has the figures by which a reader would choose a system. These units only explain them, and stay in the printed table.
+EXPLAINING_UNIT = re.compile(r"cache flushes|plain writer|mock broker|% of the bandwidth")
 
 
 @dataclasses.dataclass
@@ -27,6 +29,11 @@ class Figure:
 
     def verdict(self, system: str) -> str:
         return median_usage(self.usages[system]).verdict() if system in self.usages else ""
+
+    def short_cell(self, system: str) -> str:
+        if not (values := self.values.get(system)):
+            return ""
+        return rounded(statistics.median(values)) + "; not warm" * ("not warm" in self.verdict(system))
 
     def cells(self, system: str) -> list[str]:
         """Returns another system's median with its limit, and Flotilla's ratio to it."""
@@ -51,6 +58,17 @@ def with_spread(values: list[float]) -> str:
 
 def expanded(names: Iterable[str], groups: Mapping[str, list[str]]) -> set[str]:
     return {row for name in names for row in groups.get(name, [name])}
+
+
+def short_table_of(figures: list[Figure]) -> str:
+    """Returns the table without ratios, limits and explaining units. A JVM that was not warm is still marked."""
+    figures = [figure for figure in figures if not EXPLAINING_UNIT.search(figure.unit)]
+    others = list(dict.fromkeys(name for figure in figures for name in figure.values if name != OURS))
+    lines = [["work", "unit", OURS, *others], ["---"] * (3 + len(others))]
+    for figure in figures:
+        lines.append([figure.work, figure.unit, with_spread(figure.values[OURS]) if OURS in figure.values else "",
+                      *(figure.short_cell(name) for name in others)])
+    return "".join(f"| {' | '.join(line)} |\n" for line in lines)
 
 
 def table_of(figures: list[Figure]) -> str:
@@ -92,7 +110,7 @@ class Results:
             own = [figure for figure in self.figures.values() if figure.row in rows]
             if {figure.row for figure in own} != rows or bool(part["memory"]) != is_in_memory:
                 return part[0]
-            return f"{part['mark']}{heading}\n\n{table_of(own)}\n{part['end']}"
+            return f"{part['mark']}{heading}\n\n{short_table_of(own)}\n{part['end']}"
 
         return PART.sub(renewed, page)
 

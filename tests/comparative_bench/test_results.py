@@ -31,6 +31,15 @@ class TableTest(unittest.TestCase):
         self.assertEqual(results.record(page.format("old"), "Today.", {}),
                          page.format("Today.\n\n| work | unit | Flotilla |\n| --- | --- | --- |\n| start | s | 1 |\n"))
 
+    def test_the_page_gets_no_ratios_limits_or_explaining_units(self) -> None:
+        results = Results()
+        results.row = "load"
+        for unit in ("MB/s", "cache flushes/s"):
+            results.add("produce", unit, "Flotilla", 2, Usage(disk=0.95))
+            results.add("produce", unit, "Kafka", 1, Usage(jit=0.2))
+        page = results.record("<!-- rows: load -->\n<!-- end -->", "Today.", {})
+        self.assertEqual(page.splitlines()[5:-2], ["| produce | MB/s | 2 | 1; not warm |"])
+
     def test_the_headline_takes_medians_without_spread_and_limit(self) -> None:
         results = Results()
         for ours in (1000, 2000, 4000):

@@ -46,7 +46,7 @@ def shell(tmp_path_factory):
     try:
         cluster.start()
         wait_for(lambda: shell.run("flotilla user list").returncode == 0, "the first administrator")
-        shell(blocks(PAGE)[0])
+        shell(blocks(section("With TLS and SCRAM"))[0])
         shell("flotilla topic create payroll")
         yield shell
     finally:

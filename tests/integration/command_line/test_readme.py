@@ -1,9 +1,10 @@
-"""The commands of README and of the page on the tool, word for word but for the ports, in their order."""
+"""The commands of README, the page on the tool and the guides' first examples, word for word but for the ports."""
 import os
 import pathlib
 import re
 import signal
 import subprocess
+import sys
 
 import pytest
 
@@ -18,7 +19,11 @@ def commands():
     blocks = re.findall(r"```sh\n(.*?)```", readme, re.S)[:1]
     page = (ROOT / "docs/guides/TOOL.md").read_text().split("\n## Secured clusters\n")[0]
     blocks += re.findall(r"```sh\n(.*?)```", page, re.S)
-    return [line for line in "".join(blocks).splitlines() if line and not line.startswith("#")]
+    return [line for line in "".join(blocks).splitlines() if line and not line.startswith(("#", "export "))]
+
+
+def example(page, language="sh", number=0):
+    return re.findall(rf"```{language}\n(.*?)```", (ROOT / "docs" / page).read_text(), re.S)[number]
 
 
 class Terminal:
@@ -59,15 +64,54 @@ def test_the_commands_work_as_they_stand(make_cluster, tmp_path):
             assert reader.wait(timeout=PATIENCE_SECONDS) == 0
         else:
             said[command] = terminal.run(command)
-    assert said["build/flotilla consume hello --exit"] == "first message\n"
+    assert said["flotilla consume hello --exit"] == "first message\n"
     assert re.search(r"packages +0 +[1-9]", said["flotilla group describe readers"])
 
 
 def test_the_commands_of_the_page_on_queues_work_as_they_stand(make_cluster, tmp_path):
     terminal = Terminal(make_cluster(size=1, offsets_topic_partitions=1, share_topic_partitions=1).start(), tmp_path)
-    block = re.search(r"```sh\n(.*?)```", (ROOT / "docs/guides/QUEUES.md").read_text(), re.S)[1]
-    said = [terminal.run(command) for command in block.splitlines()]
+    said = [terminal.run(command) for command in example("guides/QUEUES.md").splitlines()]
     assert said[3:5] == ["resize 1\n", "resize 2\n"] and "parked" in said[6] and "released 1 parked message" in said[7]
+
+
+@pytest.fixture
+def trial(make_cluster, tmp_path):
+    """A terminal beside a broker that has the archive and the short retention check of `make run`."""
+    (tmp_path / "run").mkdir()
+    cluster = make_cluster(size=1, archive_url=f"file://{tmp_path}/run/archive", retention_check_ms=200,
+                           group_initial_rebalance_delay_ms=0)
+    return Terminal(cluster.start(), tmp_path)
+
+
+def test_a_delayed_message_arrives(trial):
+    said = [trial.run(command) for command in example("guides/DELAY.md").splitlines()]
+    assert said[-1] == "your cart is waiting\n"
+
+
+def test_a_tiered_topic_is_read_from_the_archive(trial):
+    create, produce, _, describe, consume = example("guides/TIERED_STORAGE.md").splitlines()
+    trial.run(create)
+    trial.run(produce)
+    wait_for(lambda: re.search(r" 0 +[1-9]\d* +500000 ", trial.run(describe)), "the local start moves up")
+    assert trial.run(consume) == "1\n2\n3\n"
+    trial.run(example("guides/TIERED_STORAGE.md", number=1))
+
+
+def test_a_deleted_topic_returns_from_a_backup(trial):
+    said = [trial.run(command) for command in example("operating/BACKUP.md", number=1).splitlines()]
+    assert said[-1] == "keep me\n"
+
+
+def test_the_first_programs_send_their_messages(trial):
+    def run(page):
+        program = example(page, "python").replace("127.0.0.1:9092", trial.cluster.bootstrap)
+        return subprocess.run([sys.executable, "-c", program], stdout=subprocess.PIPE, text=True, check=True,
+                              timeout=PATIENCE_SECONDS).stdout
+
+    assert run("guides/CLIENTS.md") == "hello from Python\n"
+    run("guides/TRANSACTIONS.md")
+    wait_for(lambda: sorted(trial.run("flotilla consume orders invoices --exit").splitlines()) == ["1.20", "two apples"],
+             "both messages are committed")
 
 
 def test_a_group_of_the_tool_reads_from_the_beginning(shared_cluster, topic_name):

@@ -1,10 +1,9 @@
-"""The secured clusters of README and of the operator's manual, word for word. Each broker and the operator have a
+"""The secured cluster of the operator's manual, word for word. Each broker and the operator have a
 network namespace of their own, which needs root."""
 import contextlib
 import os
 import pathlib
 import re
-import shutil
 import signal
 import subprocess
 import sys
@@ -87,68 +86,70 @@ def wait_until_ready(operator, brokers, path="readyz"):
     wait_for(lambda: all(map(is_ready, brokers)), f"/{path} of all brokers")
 
 
-def test_a_secured_cluster_in_five_minutes(open_terminal, tmp_path):
-    prepare, start, use = blocks_of("README.md", "A secured cluster in five minutes")
-    (tmp_path / "build").symlink_to(BUILD)
-    (tmp_path / "configs").symlink_to(ROOT / "configs")
-    operator = open_terminal(network.CLIENTS, tmp_path)
-    operator.run(prepare)
+def manual(heading, page="operating/OPERATING"):
+    return blocks_of(f"docs/{page}.md", heading)
 
-    brokers = {n: open_terminal(n, shutil.copytree(tmp_path / "ships" / f"broker{n}", tmp_path / f"machine{n}"))
-               for n in BROKERS}
-    for broker in brokers.values():
-        broker.type(re.sub(r"(.+\n)\Z", r"exec \1", start))
-    wait_until_ready(operator, brokers)
 
-    as_admin, as_alice = re.split(r"(?=echo )", use)
-    assert "cluster ships" in operator.run(as_admin)
-    wait_for(lambda: all("billing" in operator.run(f"flotilla acl list --brokers 10.1.0.{n}:9093") for n in BROKERS),
+class Ships:
+    """The manual's cluster. Each machine has its /etc and /var below a directory of the test, and neither systemd nor a
+    user flotilla."""
+
+    def __init__(self, open_terminal, directory):
+        self.open_terminal, self.directory = open_terminal, directory
+        prepare, self.install, self.config, look = manual("Configure")
+        self.operator = open_terminal(network.CLIENTS, directory)
+        self.operator.run(f"PATH={BUILD}:$PATH\n{prepare}")
+        self.brokers = {number: self.start(number) for number in BROKERS}
+        wait_until_ready(self.operator, self.brokers)
+        assert "cluster ships" in self.operator.run(look)
+
+    def on_machine(self, number, text):
+        text = re.sub(r"(broker|broker_id: |address: 10\.1\.0\.)1", rf"\g<1>{number}", text).replace(" -g flotilla", "")
+        return re.sub(r"/(etc|var)(/lib)?/flotilla", rf"{self.directory}/machine{number}/\1", text)
+
+    def start(self, number):
+        machine = self.directory / f"machine{number}"
+        (machine / "etc").mkdir(parents=True, exist_ok=True)
+        (machine / "etc" / "broker.yaml").write_text(self.on_machine(number, self.config))
+        self.operator.run(self.on_machine(number, self.install))
+        terminal = self.open_terminal(number, machine)
+        terminal.type(f"{BUILD}/flotillad --config etc/broker.yaml --init && exec {BUILD}/flotillad --config etc/broker.yaml\n")
+        return terminal
+
+
+def test_the_users_of_the_manual_on_its_secured_cluster(open_terminal, tmp_path):
+    ships = Ships(open_terminal, tmp_path)
+    operator = ships.operator
+    operator.run(manual("With TLS and SCRAM", "guides/CLIENTS")[0])
+    stranger = "flotilla --tls-ca certs/ca.pem --brokers 10.1.0.1:9093"
+    admin = "flotilla --tls-ca certs/ca.pem --user admin --password-file admin.password"
+    wait_for(lambda: all("billing" in operator.run(f"{admin} acl list --brokers 10.1.0.{n}:9093") for n in BROKERS),
              "every broker knows the ACLs")
-    assert "\nfirst order\n" in operator.run(as_alice)
-    alice = "--user alice --password-file alice.password"
-    assert "DENIED" in operator.run(f"flotilla topic delete orders {alice} || echo DENIED")
-    stranger = "FLOTILLA_USER= FLOTILLA_PASSWORD_FILE= flotilla"
+    alice = f"{stranger} --user alice --password-file alice.password"
+    operator.run(f"echo first order | {alice} produce orders")
+    assert "first order\n" in operator.run(f"{alice} consume orders --group billing --exit")
+    assert "DENIED" in operator.run(f"{alice} topic delete orders || echo DENIED")
     assert "wants authentication" in operator.run(f"! {stranger} topic list")
     assert "wants authentication" in operator.run(f"! {stranger} cluster status")
 
-    for block in blocks_of("docs/guides/TOOL.md", "Secured clusters"):
+    for block in manual("Secured clusters", "guides/TOOL"):
         operator.run(block)
 
-    for broker in brokers.values():
+    for broker in ships.brokers.values():
         broker.stop()
-    screens = "".join(terminal.screen.read_text() for terminal in (operator, *brokers.values()))
+    screens = "".join(terminal.screen.read_text() for terminal in (operator, *ships.brokers.values()))
     for user in ("admin", "alice", "bob"):
-        assert (tmp_path / "ships" / f"{user}.password").read_text().strip() not in screens
+        assert (tmp_path / f"{user}.password").read_text().strip() not in screens
 
 
 @pytest.mark.slow
 def test_the_procedures_of_the_manual_on_its_secured_cluster(open_terminal, tmp_path):
-    """Each machine has its /etc and /var below a directory of the test, and neither systemd nor a user flotilla."""
-    def manual(heading, page="operating/OPERATING"):
-        return blocks_of(f"docs/{page}.md", heading)
+    ships = Ships(open_terminal, tmp_path)
+    operator, brokers, install, on_machine, start = ships.operator, ships.brokers, ships.install, ships.on_machine, ships.start
+    operator.run("flotilla topic create orders --partitions 4; echo kept | flotilla produce orders")
 
-    def on_machine(number, text):
-        text = re.sub(r"(broker|broker_id: |address: 10\.1\.0\.)1", rf"\g<1>{number}", text).replace(" -g flotilla", "")
-        return re.sub(r"/(etc|var)(/lib)?/flotilla", rf"{tmp_path}/machine{number}/\1", text)
-
-    def start(number):
-        machine = tmp_path / f"machine{number}"
-        (machine / "etc").mkdir(parents=True, exist_ok=True)
-        (machine / "etc" / "broker.yaml").write_text(on_machine(number, config))
-        operator.run(on_machine(number, install))
-        terminal = open_terminal(number, machine)
-        terminal.type(f"{BUILD}/flotillad --config etc/broker.yaml --init && exec {BUILD}/flotillad --config etc/broker.yaml\n")
-        return terminal
-
-    prepare, install, config, look = manual("Configure")
-    operator = open_terminal(network.CLIENTS, tmp_path)
-    operator.run(f"PATH={BUILD}:$PATH\n{prepare}")
-    brokers = {number: start(number) for number in BROKERS}
-    wait_until_ready(operator, brokers)
-    operator.run(f"{look}\nflotilla topic create orders --partitions 4; echo kept | flotilla produce orders")
-
-    back_up = manual("Back up and restore a topic", "guides/TOOL")[0].replace("-p 3", "-p 4")
-    assert "\nkept\n" in operator.run(back_up + "flotilla consume restored --exit")
+    save = manual("Save a topic to a file", "guides/TOOL")[0].replace("-p 3", "-p 4")
+    assert "\nkept\n" in operator.run(save + "flotilla consume restored --exit")
 
     operator.run(manual("Certificates")[0] + on_machine(1, install))
     brokers[1].shell.send_signal(signal.SIGHUP)

@@ -486,7 +486,7 @@ def test_the_admin_port_serves_only_the_reads(api):
 
 
 def test_the_manual_names_every_error_code():
-    manual = (ROOT / "docs/guides/SCHEMAS.md").read_text()
+    manual = (ROOT / "docs/reference/SCHEMA_REGISTRY.md").read_text()
     codes = set(re.findall(r"= (\d{5}),", (ROOT / "src/registry/registry.h").read_text())) - {"40901"}
     assert len(codes) > 15
     assert {code for code in codes if code not in manual} == set()
