@@ -10,8 +10,8 @@
  * A voter refuses while it hears from a leader, so a node that was cut off cannot depose a working
  * leader.  When the connection to the leader's process breaks, the voter is free at once.
  *
- * Refinements keep candidates from getting in each other's way.  Each is a function here;
- * docs/internals/design/consensus.md says what each one gains:
+ * Refinements keep candidates from getting in each other's way.  Each is a function here, and
+ * tests/sim/raft/raft_failover measures what they gain:
  *
  *   raft_defer_campaign  a voter that supported a candidate campaigns later itself
  *   reserve_pre_votes    a voter grants pre-votes only to the node that it voted for, for a while

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * commit_checkpoint_file.h -- the file `commit-checkpoint`, which says how far each replica of a
- * data directory had come (docs/internals/design/loss.md).
+ * data directory had come (docs/internals/design/identity.md).
  *
  * A log cannot tell that its end was cut off, or that it is an older copy of itself.  This file
  * lies outside `groups`, and so can.  Its entries claim only what was durable already, so a stale

@@ -45,12 +45,14 @@ def medians(page: str) -> Medians:
     cold: set[tuple[str, str]] = set()
     for table in re.findall(r"^\| work \| unit (?:\|.*\n)+", page, re.MULTILINE):
         titles, _, *lines = ([cell.strip() for cell in line.split("|")[1:-1]] for line in table.splitlines())
+        work = ""
         for line in lines:
+            work = line[0] or work
             for system, cell in zip(titles, line, strict=True):
                 if "not warm" in cell:
-                    cold.add((line[0], system))
-                if system in SYSTEMS and cell and (line[0], system) not in cold:
-                    found.setdefault((line[0], line[1], system), float(re.split("[ ;]", cell)[0].replace(",", "")))
+                    cold.add((work, system))
+                if system in SYSTEMS and cell and (work, system) not in cold:
+                    found.setdefault((work, line[1], system), float(re.split("[ ;]", cell)[0].replace(",", "")))
     return found
 
 

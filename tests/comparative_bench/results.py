@@ -1,5 +1,6 @@
 """The figures of a benchmark, round by round, and their table."""
 import dataclasses
+import itertools
 import json
 import pathlib
 import re
@@ -61,12 +62,13 @@ def expanded(names: Iterable[str], groups: Mapping[str, list[str]]) -> set[str]:
 
 
 def short_table_of(figures: list[Figure]) -> str:
-    """Returns the table without ratios, limits and explaining units. A JVM that was not warm is still marked."""
+    """Returns the table without ratios, limits and explaining units. It names each load once, and marks a JVM that was not warm."""
     figures = [figure for figure in figures if not EXPLAINING_UNIT.search(figure.unit)]
     others = list(dict.fromkeys(name for figure in figures for name in figure.values if name != OURS))
     lines = [["work", "unit", OURS, *others], ["---"] * (3 + len(others))]
-    for figure in figures:
-        lines.append([figure.work, figure.unit, with_spread(figure.values[OURS]) if OURS in figure.values else "",
+    for previous, figure in itertools.pairwise([None, *figures]):
+        lines.append(["" if previous and previous.work == figure.work else figure.work, figure.unit,
+                      with_spread(figure.values[OURS]) if OURS in figure.values else "",
                       *(figure.short_cell(name) for name in others)])
     return "".join(f"| {' | '.join(line)} |\n" for line in lines)
 

@@ -34,11 +34,11 @@ class TableTest(unittest.TestCase):
     def test_the_page_gets_no_ratios_limits_or_explaining_units(self) -> None:
         results = Results()
         results.row = "load"
-        for unit in ("MB/s", "cache flushes/s"):
+        for unit in ("MB/s", "cache flushes/s", "p99 ms"):
             results.add("produce", unit, "Flotilla", 2, Usage(disk=0.95))
             results.add("produce", unit, "Kafka", 1, Usage(jit=0.2))
         page = results.record("<!-- rows: load -->\n<!-- end -->", "Today.", {})
-        self.assertEqual(page.splitlines()[5:-2], ["| produce | MB/s | 2 | 1; not warm |"])
+        self.assertEqual(page.splitlines()[5:-2], ["| produce | MB/s | 2 | 1; not warm |", "|  | p99 ms | 2 | 1; not warm |"])
 
     def test_the_headline_takes_medians_without_spread_and_limit(self) -> None:
         results = Results()

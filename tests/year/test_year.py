@@ -1,4 +1,4 @@
-"""A year in an hour: docs/internals/design/year-test.md."""
+"""A year in an hour: docs/internals/design/testing.md#a-year-in-an-hour."""
 import contextlib
 import pathlib
 import shutil

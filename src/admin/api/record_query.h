@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * record_query.h -- reads the parameters of GET /v1/records, which
- * docs/internals/design/console.md describes.
+ * docs/reference/ADMIN_API.md describes.
  *
  * Locality: any thread.
  */

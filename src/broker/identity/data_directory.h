@@ -13,7 +13,7 @@
  *
  * A directory whose `meta` or `commit-checkpoint` is lost cannot prove that its replicas are whole.
  * It gets a new id as well, and its replicas keep their data but are in doubt
- * (docs/internals/design/loss.md).
+ * (docs/internals/design/identity.md).
  *
  * Locality: the main thread before the shards run.  The setters block: call them where blocking is
  * allowed, one at a time.

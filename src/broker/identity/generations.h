@@ -5,7 +5,7 @@
  *
  * A running broker raises its generation for this one every few seconds (own_generations.h).  A
  * directory with a lower generation than this broker has heard of is an older copy
- * (docs/internals/design/loss.md).  A broker's new directory does not displace its earlier one.
+ * (docs/internals/design/identity.md).  A broker's new directory does not displace its earlier one.
  *
  * Locality: plain data.  Each shard has a table, and fills it from its own pings.
  */

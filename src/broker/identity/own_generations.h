@@ -4,7 +4,7 @@
  *
  * A witness is the data directory of another broker, which remembers the generation that it was
  * told.  This generation rises only while the witness is connected.  So an older copy cannot catch
- * up beside other witnesses (docs/internals/design/loss.md).
+ * up beside other witnesses (docs/internals/design/identity.md).
  *
  * Locality: shard 0 writes; every shard may read.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * overwrite.h -- adds the writes to a recycled segment to a flush
- * (docs/internals/design/recycling.md).
+ * (docs/internals/design/flush.md).
  *
  * Invariant: no WAL record holds bytes of a recycled segment, because a replay writes no end mark.
  *

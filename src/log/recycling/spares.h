@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * spares.h -- the files of deleted segments that a busy log keeps for its next segments
- * (docs/internals/design/recycling.md).
+ * (docs/internals/design/flush.md).
  *
  * Invariant: a spare belongs to one log, so all its batches have lower offsets than the new ones.
  *
