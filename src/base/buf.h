@@ -38,4 +38,9 @@ struct buf *buf_new(size_t capacity_bytes);
 struct buf *buf_reference(struct buf *buf); /* returns buf; accepts NULL */
 void buf_release(struct buf *buf);          /* frees with the last reference; accepts NULL */
 
+static inline struct buf_slice buf_whole(struct buf *buf)
+{
+    return (struct buf_slice){buf, buf->data, buf->length_bytes};
+}
+
 #endif

@@ -12,7 +12,7 @@ broker_sources = files(
   'shard_start.c',
   'start_check.c',
 )
-foreach folder : ['config', 'identity', 'state', 'login', 'disk', 'peer', 'quota', 'connection', 'fault', 'access', 'route', 'partition',
+foreach folder : ['config', 'identity', 'state', 'login', 'disk', 'peer', 'quota', 'connection', 'fault', 'access', 'call', 'route', 'partition',
                   'compaction', 'tier', 'mirror', 'delay', 'validation', 'share', 'coordinator', 'report', 'controller', 'balancer',
                   'ownership', 'backup', 'reconcile', 'fitness', 'api']
   subdir(folder)

@@ -7,6 +7,7 @@
 #include "broker/backup/backup_keeper.h"
 #include "broker/backup/backup_pins.h"
 #include "broker/balancer/balancer.h"
+#include "broker/call/peer_call.h"
 #include "broker/compaction/partition_compaction.h"
 #include "broker/compaction/tombstone_rounds.h"
 #include "broker/connection/connection.h"
@@ -92,6 +93,7 @@ const struct shard_service *const shard_service_table[] = {
     &record_read_service,
     &share_service,
     &peer_link_service,
+    &peer_call_service,
     &producer_id_service,
     &appender_service,
     &subject_cache_service,

@@ -107,6 +107,8 @@ def emit_row(out: Text, message: Message, serving: Serving) -> None:
     out.add(f".version_flexible = {NEWEST if message.flexible.is_empty else message.flexible.least},")
     if serving.overlaps_itself:
         out.add(".overlaps_itself = true,")
+    if serving.is_relayed:
+        out.add(".is_relayed = true,")
     if serving.is_open:
         out.add(".is_open = true,")
     for each in serving.permissions:

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 from versions import Versions
 
-SERVING_KEYS = ("served", "class", "permission", "overlaps", "body")
+SERVING_KEYS = ("served", "class", "permission", "overlaps", "relayed", "body")
 CLIENT_CLASSES = ("metadata_read", "on_controller", "data")
 BROKER_CLASSES = ("controller", "inter_broker")
 
@@ -26,6 +26,7 @@ class Serving:
     permissions: list[Permission] = field(default_factory=list)
     is_open: bool = False
     overlaps_itself: bool = False
+    is_relayed: bool = False
     is_raw: bool = False
 
 
@@ -46,6 +47,8 @@ def read_serving(lines: list[list[str]], versions: Versions) -> Serving:
                 serving.permissions.append(Permission(target, operation, on_cluster))
             case ["overlaps", "itself"]:
                 serving.overlaps_itself = True
+            case ["relayed"]:
+                serving.is_relayed = True
             case ["body", "raw"]:
                 serving.is_raw = True
             case _:

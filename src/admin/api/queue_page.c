@@ -105,7 +105,7 @@ static void ask_brokers(struct survey *survey, const struct step *step)
         struct wire_cursor cursor;
         bool is_read = topic_client_read_call(&calls[i], &arena, &cursor) == WIRE_ERROR_NONE &&
                        step->read(survey, &survey->parts[parts[i]], &cursor);
-        survey->is_complete &= is_read || calls[i].outcome == RELAY_DOWN;
+        survey->is_complete &= is_read || calls[i].error == WIRE_ERROR_BROKER_NOT_AVAILABLE;
         arena_free(&arena);
         buf_release(calls[i].response);
     }

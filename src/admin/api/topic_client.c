@@ -113,18 +113,12 @@ void topic_client_close(struct topic_client *client)
 enum wire_error topic_client_read_call(const struct broker_call *call, struct arena *arena,
                                        struct wire_cursor *cursor)
 {
-    static const enum wire_error errors[] = {
-        [RELAY_RESPONDED] = WIRE_ERROR_NONE,
-        [RELAY_SILENT] = WIRE_ERROR_REQUEST_TIMED_OUT,
-        [RELAY_DOWN] = WIRE_ERROR_LEADER_NOT_AVAILABLE,
-        [RELAY_TOO_OLD] = WIRE_ERROR_UNSUPPORTED_VERSION,
-        [RELAY_NEEDS_LOGIN] = WIRE_ERROR_SASL_AUTHENTICATION_FAILED,
-    };
     arena_init(arena, ARENA_BYTES);
-    if (call->outcome == RELAY_RESPONDED) {
+    if (call->error == WIRE_ERROR_NONE) {
         wire_cursor_init(cursor, call->response->data, call->response->length_bytes, arena);
     }
-    return errors[call->outcome];
+    return call->error == WIRE_ERROR_BROKER_NOT_AVAILABLE ? WIRE_ERROR_LEADER_NOT_AVAILABLE
+                                                          : call->error;
 }
 
 struct explanation {

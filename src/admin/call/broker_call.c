@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * broker_call.c -- hands the calls to the relay of shard 0, and waits on a condition variable.
+ * broker_call.c -- hands the calls to shard 0, and waits on a condition variable.
  *
  * The response to a Fetch on this broker refers to files.  The waiting thread reads them, so the
  * shard copies no payload.
@@ -14,7 +14,6 @@
 #include "base/memory.h"
 #include "broker/access/access.h"
 #include "broker/connection/nested_request.h"
-#include "broker/controller/forward.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/state/broker_process.h"
 #include "log/log.h"
@@ -22,14 +21,15 @@
 #include <pthread.h>
 #include <time.h>
 
+#define CLIENT_ID "flotilla-console"
 #define BEGIN_WAIT_MS 2000 /* a shard that has ended never begins */
 
 struct running_call {
-    struct relayed relayed;
+    struct peer_call call;
     struct round *round;
     struct wire_writer response;
     struct arena splices;
-    _Atomic enum relay_outcome outcome; /* set after response */
+    _Atomic enum wire_error error; /* set after response */
 };
 
 struct round {
@@ -58,7 +58,7 @@ static void let_go(void *data)
         }
         wire_writer_free(&call->response);
         arena_free(&call->splices);
-        buf_release(call->relayed.body);
+        buf_release(call->call.body.buf);
     }
     pthread_cond_destroy(&round->changed);
     pthread_mutex_destroy(&round->mutex);
@@ -67,34 +67,32 @@ static void let_go(void *data)
 
 /* ---- On shard 0 ---- */
 
-static void end_call(struct relayed *relayed, enum relay_outcome outcome,
-                     struct wire_writer *response)
+static void end_call(struct peer_call *ended, const struct peer_call_result *result)
 {
-    struct running_call *call = container_of(relayed, struct running_call, relayed);
+    struct running_call *call = container_of(ended, struct running_call, call);
+    const struct wire_writer *response = result->body;
     if (response != NULL && response->splice_count == 0) {
         call->response.buf = buf_reference(response->buf);
     } else if (response != NULL) {
         wire_writer_init(&call->response, wire_writer_length(response));
         nested_request_append_body(&call->response, &call->splices, response);
     }
-    call->outcome = outcome;
+    call->error = result->error;
     let_go(call->round);
 }
 
 static void begin_calls(struct broker_shard *shard, void *data)
 {
     struct round *round = data;
-    struct relay *relay = forwarder_relay(shard->forwarder);
     pthread_mutex_lock(&round->mutex);
     round->holders += round->count;
     pthread_mutex_unlock(&round->mutex);
     for (size_t i = 0; i < round->count; i++) {
-        struct relayed *relayed = &round->calls[i].relayed;
-        if (relay != NULL &&
-            (relayed->broker_id == shard->broker_id || broker_is_live(shard, relayed->broker_id))) {
-            relay_run(relay, relayed);
+        struct peer_call *call = &round->calls[i].call;
+        if (call->broker_id == shard->broker_id || broker_is_live(shard, call->broker_id)) {
+            peer_call_start(shard, call);
         } else {
-            end_call(relayed, RELAY_DOWN, NULL);
+            end_call(call, &(struct peer_call_result){.error = WIRE_ERROR_BROKER_NOT_AVAILABLE});
         }
     }
 }
@@ -152,12 +150,14 @@ static struct round *round_new(const struct broker_call *calls, size_t count)
     round->count = count;
     for (size_t i = 0; i < count; i++) {
         round->calls[i].round = round;
-        round->calls[i].relayed = (struct relayed){
+        round->calls[i].error = WIRE_ERROR_REQUEST_TIMED_OUT;
+        round->calls[i].call = (struct peer_call){
             .broker_id = calls[i].broker_id,
             .type = calls[i].type,
             .version = calls[i].version,
-            .body = calls[i].body,
+            .body = buf_whole(calls[i].body),
             .client = &round->client,
+            .client_id = wire_string_from(CLIENT_ID),
             .done = end_call,
         };
         arena_init(&round->calls[i].splices, SIZE_MAX);
@@ -198,10 +198,12 @@ void broker_calls_run(struct broker *broker, const struct client *client, struct
     for (size_t i = 0; i < count; i++) {
         calls[i].body = NULL;
         calls[i].response = NULL;
-        calls[i].outcome = round->calls[i].outcome;
-        if (calls[i].outcome == RELAY_RESPONDED) {
+        calls[i].error = round->calls[i].error;
+        if (calls[i].error == WIRE_ERROR_NONE) {
             calls[i].response = join_splices(&round->calls[i].response);
-            calls[i].outcome = calls[i].response != NULL ? RELAY_RESPONDED : RELAY_SILENT;
+        }
+        if (calls[i].response == NULL && peer_call_may_have_run(calls[i].error)) {
+            calls[i].error = WIRE_ERROR_REQUEST_TIMED_OUT;
         }
     }
     let_go(round);

@@ -9,15 +9,16 @@
 #define ADMIN_CALL_BROKER_CALL_H
 
 #include "broker/broker.h"
-#include "broker/controller/relay.h"
+#include "broker/call/peer_call.h"
 
 struct broker_call {
     uint32_t broker_id;
     int16_t type;
     int16_t version;
     struct buf *body; /* a reference, which broker_calls_run() takes over */
-    enum relay_outcome outcome;
-    struct buf *response; /* the body, with RELAY_RESPONDED, else NULL; the caller releases it */
+    /* As in struct peer_call_result, but REQUEST_TIMED_OUT whenever the outcome is unknown. */
+    enum wire_error error;
+    struct buf *response; /* the body, or NULL with an error; the caller releases it */
 };
 
 /* Runs the calls side by side, and returns when all have ended or wait_ms is over.

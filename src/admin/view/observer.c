@@ -78,11 +78,11 @@ static void collect_reports(const struct observer *observer, struct cluster_view
     }
     for (size_t i = 0; i < count; i++) {
         struct view_broker *broker = view_broker(view, calls[i].broker_id);
-        if (calls[i].outcome == RELAY_RESPONDED) {
+        if (calls[i].error == WIRE_ERROR_NONE) {
             view_take_report(view, broker, calls[i].response);
         } else {
             broker->report_state =
-                calls[i].outcome == RELAY_TOO_OLD ? REPORT_TOO_OLD : REPORT_SILENT;
+                calls[i].error == WIRE_ERROR_UNSUPPORTED_VERSION ? REPORT_TOO_OLD : REPORT_SILENT;
         }
     }
 }

@@ -8,8 +8,7 @@
 
 #include "base/arena.h"
 #include "base/array.h"
-#include "broker/controller/forward.h"
-#include "broker/controller/relay.h"
+#include "broker/call/peer_call.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_profile.h"
@@ -26,7 +25,7 @@ _Static_assert(BALANCE_REPLICAS_MAX == CLUSTER_REPLICAS_MAX, "the planner takes 
 _Static_assert(BALANCE_REPLICAS_MAX <= 16, "successors has a bit for each replica");
 
 struct survey {
-    struct relayed relayed;
+    struct peer_call call;
     struct job *job;
     struct buf *report; /* NULL: none came in time */
 };
@@ -35,7 +34,6 @@ struct job {
     struct broker_shard *shard;
     struct planning *planning;
     void (*done)(struct broker_shard *shard, struct planning *planning);
-    struct client client;
     struct io_timer timer; /* runs while reports are taken */
     struct io_work work;
     uint32_t holds; /* the work, and the surveys that have not ended */
@@ -175,7 +173,7 @@ static bool take_report(struct balance_input *input, uint32_t position, const st
     struct arena arena;
     arena_init(&arena, 32 * survey->report->length_bytes + 4096);
     wire_cursor_init(&cursor, survey->report->data, survey->report->length_bytes, &arena);
-    bool is_read = survey_broker_response_decode(&report, survey->relayed.version, &cursor) &&
+    bool is_read = survey_broker_response_decode(&report, survey->call.version, &cursor) &&
                    report.shards_count <= SHARDS_MAX;
     if (is_read) {
         broker->shard_count = (uint32_t)report.shards_count;
@@ -251,15 +249,13 @@ static void end_wait(struct io_timer *timer)
     io_compute_submit(job->shard->loop, &job->work);
 }
 
-static void reported(struct relayed *relayed, enum relay_outcome outcome,
-                     struct wire_writer *response)
+static void reported(struct peer_call *call, const struct peer_call_result *result)
 {
-    struct survey *survey = container_of(relayed, struct survey, relayed);
-    if (outcome == RELAY_RESPONDED && response != NULL &&
-        io_timer_is_running(&survey->job->timer)) {
-        survey->report = buf_reference(response->buf);
+    struct survey *survey = container_of(call, struct survey, call);
+    if (result->body != NULL && io_timer_is_running(&survey->job->timer)) {
+        survey->report = buf_reference(result->body->buf);
     }
-    buf_release(relayed->body);
+    buf_release(call->body.buf);
     let_go(survey->job);
 }
 
@@ -275,14 +271,13 @@ static void ask(struct job *job, struct survey *survey, uint32_t broker_id)
     survey_broker_request_encode(&(struct survey_broker_request){.omits_groups = true}, version,
                                  &body);
     *survey = (struct survey){.job = job,
-                              .relayed = {.broker_id = broker_id,
-                                          .type = SURVEY_BROKER_TYPE,
-                                          .version = version,
-                                          .body = wire_writer_take(&body),
-                                          .client = &job->client,
-                                          .done = reported}};
+                              .call = {.broker_id = broker_id,
+                                       .type = SURVEY_BROKER_TYPE,
+                                       .version = version,
+                                       .body = buf_whole(wire_writer_take(&body)),
+                                       .done = reported}};
     job->holds++;
-    relay_run(forwarder_relay(job->shard->forwarder), &survey->relayed);
+    peer_call_start(job->shard, &survey->call);
 }
 
 void planning_start(struct broker_shard *shard, struct planning_scope scope,
@@ -295,11 +290,9 @@ void planning_start(struct broker_shard *shard, struct planning_scope scope,
     struct job *job =
         memory_allocate_zeroed(sizeof *job + input->broker_count * sizeof job->surveys[0]);
     *job = (struct job){.shard = shard, .planning = planning, .done = done, .holds = 2};
-    job->client.is_broker = true;
     io_timer_init(&job->timer, end_wait);
     io_timer_start(shard->loop, &job->timer, io_now_ns(shard->loop) + REPORT_WAIT_NS);
-    for (uint32_t i = 0; i < input->broker_count && forwarder_relay(shard->forwarder) != NULL;
-         i++) {
+    for (uint32_t i = 0; i < input->broker_count; i++) {
         if (input->brokers[i].state < BALANCE_BROKER_DOWN) {
             ask(job, &job->surveys[i], input->brokers[i].id);
         }

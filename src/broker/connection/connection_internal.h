@@ -124,6 +124,7 @@ struct connection {
     uint32_t exchange_count;
     size_t unanswered_bytes; /* size of the requests without a response, in bytes */
     bool is_peer;
+    bool carries_calls; /* of another broker, which takes the responses in any order */
     bool is_closing;
     bool is_blocked;      /* does not read: see may_read() and connection_memory.c */
     bool waits_for_order; /* its next request may not overlap with the unanswered ones */

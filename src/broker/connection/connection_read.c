@@ -8,7 +8,8 @@
  *
  * A request points into the receive buffer and holds a reference to it.  The connection stops
  * reading while too many requests are unanswered or too many bytes unsent, so one client can make
- * the broker hold only a limited amount of memory.
+ * the broker hold only a limited amount of memory.  The calls of another broker are not counted:
+ * their callers limit them, and many slow calls must not keep out a quick one.
  *
  * Locality: the shard of the connection.
  */
@@ -215,6 +216,7 @@ static void take_frame(struct connection *connection, struct buf *buf, const uin
         return;
     }
 
+    connection->carries_calls |= connection->is_peer && correlation_id < 0;
     struct exchange *exchange = exchange_begin(connection, configuration, buf, length);
     struct request *request = &exchange->request;
     request->correlation_id = correlation_id;
@@ -247,7 +249,8 @@ static bool may_read(const struct connection *connection)
            !(connection->waits_for_order && connection->exchange_count > 0) &&
            (connection->is_peer || !connection->shard->connections->ignores_clients ||
             connection->backlog_bytes > 0) &&
-           connection->exchange_count < connection->shard->config->requests_in_flight_max &&
+           (connection->carries_calls ||
+            connection->exchange_count < connection->shard->config->requests_in_flight_max) &&
            (connection->is_peer || connection->unanswered_bytes < CLIENT_UNANSWERED_BYTES_MAX) &&
            reads_responses;
 }

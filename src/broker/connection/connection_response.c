@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * connection_response.c -- sends the responses in the order of the requests, whichever handler
- * finishes first.
+ * finishes first.  Only the calls of another broker (call/call_pool.h) get theirs at once.
  *
  * Record data that a response refers to (log/log.h) is sent from the file or buffer that holds it.
  *
@@ -194,27 +194,32 @@ static void end_by_exchange(struct connection *connection, const struct request 
     }
 }
 
-static void send_responses(struct connection *connection)
+static void send_response(struct connection *connection, struct exchange *exchange)
 {
+    list_remove(&exchange->request.node);
+    connection->exchange_count--;
+    ensure(connection->unanswered_bytes >= exchange->frame_bytes);
+    connection->unanswered_bytes -= exchange->frame_bytes;
+    if (!connection->is_closing) {
+        if (exchange->has_response) {
+            queue_response(connection, exchange);
+        }
+        if (exchange->closes) {
+            end_by_exchange(connection, &exchange->request);
+        }
+    }
+    exchange_free(connection->shard->connections, exchange);
+}
+
+static void send_responses(struct connection *connection, struct exchange *finished)
+{
+    if (connection->carries_calls) {
+        send_response(connection, finished);
+    }
     struct list_node *node = NULL;
-    while ((node = list_first(&connection->exchanges)) != NULL) {
-        struct exchange *exchange = container_of(node, struct exchange, request.node);
-        if (!exchange->is_finished) {
-            break;
-        }
-        list_remove(node);
-        connection->exchange_count--;
-        ensure(connection->unanswered_bytes >= exchange->frame_bytes);
-        connection->unanswered_bytes -= exchange->frame_bytes;
-        if (!connection->is_closing) {
-            if (exchange->has_response) {
-                queue_response(connection, exchange);
-            }
-            if (exchange->closes) {
-                end_by_exchange(connection, &exchange->request);
-            }
-        }
-        exchange_free(connection->shard->connections, exchange);
+    while ((node = list_first(&connection->exchanges)) != NULL &&
+           container_of(node, struct exchange, request.node)->is_finished) {
+        send_response(connection, container_of(node, struct exchange, request.node));
     }
     connection->active_ns = io_now_ns(connection->shard->loop);
     connection_unblock_later(connection);
@@ -264,5 +269,5 @@ void exchange_finish(struct request *request, struct wire_writer *body, bool clo
     exchange->response_bytes = exchange->has_response ? response_bytes(&exchange->response) : 0;
     connection_memory_charge(exchange);
     connection_mute(exchange->connection, throttle_ms);
-    send_responses(exchange->connection);
+    send_responses(exchange->connection, exchange);
 }

@@ -35,9 +35,8 @@ static void finish(struct request *request, struct wire_writer *body, bool close
 void nested_request_run(struct broker_shard *shard, const struct nested_request *nested)
 {
     require(nested->configuration != NULL && nested->done != NULL);
-    require(nested->client != NULL || nested->peer_broker_id != 0);
     struct nested_run *run = memory_allocate_zeroed(sizeof *run);
-    run->client = nested->client != NULL ? *nested->client : (struct client){.is_broker = true};
+    run->client = *nested->client;
     run->done = nested->done;
     run->context = nested->context;
 
@@ -51,12 +50,13 @@ void nested_request_run(struct broker_shard *shard, const struct nested_request 
     request->frame = buf_reference(nested->frame);
     request->body = (uint8_t *)nested->body;
     request->body_length = nested->body_length;
-    request->peer_broker_id = nested->peer_broker_id;
+    request->peer_broker_id =
+        request_is_for_clients(nested->configuration) ? 0 : nested->peer_broker_id;
     request->received_ns = io_now_ns(shard->loop);
     request->finish = finish;
     request_memory_init(request);
-    if (nested->is_dispatched) {
-        shard->hooks->dispatch_request(request);
+    if (nested->configuration->is_relayed) {
+        shard->hooks->dispatch_request(request); /* which waits for the ACLs after a start */
     } else {
         request_run(request);
     }

@@ -17,9 +17,8 @@ struct nested_request {
     struct buf *frame;            /* nested_request_run() takes a reference */
     const uint8_t *body;          /* points into frame */
     size_t body_length;
-    const struct client *client; /* copied; NULL: the broker peer_broker_id is the sender */
-    uint32_t peer_broker_id;     /* 0: the request comes from a client */
-    bool is_dispatched; /* waits for the ACLs and is forwarded, like a request on a connection */
+    const struct client *client; /* the sender; copied */
+    uint32_t peer_broker_id;     /* the broker that has passed the request on, or is its sender */
     /* Called once, perhaps before nested_request_run() returns. body is borrowed for the call;
      * NULL: there is no response, and reason says why. */
     void (*done)(void *context, struct wire_writer *body, const char *reason);

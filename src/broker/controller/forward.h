@@ -20,17 +20,13 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct relay;
 struct request;
 
-/* The part on shard 0: the forwards that wait for a leader, and the connections to leaders. */
+/* The part on shard 0: the forwards that wait for a leader or for its response. */
 struct forwarder;
-/* The close fails all forwards.  The forwarder frees itself when its connections are closed. */
+/* The close fails all forwards. */
 extern const struct shard_service forwarder_service;
 
-/* Returns the way to other brokers than the leader (relay.h), or NULL after the close.
- * Accepts NULL. */
-struct relay *forwarder_relay(const struct forwarder *forwarder);
 /* Tries again, because the controller leader may have changed. */
 void forwarder_wake(struct forwarder *forwarder);
 /* Sends no request of a client to a leader during the pause. */
@@ -39,8 +35,7 @@ void forwarder_pause(struct forwarder *forwarder, bool is_paused);
 bool forwarder_awaits_leader(const struct forwarder *forwarder);
 
 /* Gets NONE and a cursor without an arena over the response's body, which is borrowed.  The cursor
- * is empty with NOT_CONTROLLER, UNSUPPORTED_VERSION, REQUEST_TIMED_OUT or NETWORK_EXCEPTION.  After
- * the last two the leader may have run the request. */
+ * is empty with an error of call/peer_call.h.  NOT_CONTROLLER means that no leader was found. */
 typedef void (*forward_done)(void *context, enum wire_error error, struct wire_cursor *response);
 
 /* Sends the body, which is taken over, to the controller leader, and waits for a leader and for the

@@ -10,9 +10,9 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
-#include "broker/peer/peer_dial.h"
+#include "broker/call/peer_call.h"
 #include "broker/peer/peer_link.h"
-#include "broker/peer/peer_request.h"
+#include "broker/peer/peer_origin.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"
 #include "wire/find_founders.h"
@@ -31,8 +31,8 @@ struct founding_peer {
     struct founding *founding;
     struct founding_response last;
     bool is_pending;
-    struct peer_client *client; /* Invariant: NULL unless is_pending */
-    char reason[160];           /* of the last request that got no response */
+    struct peer_call call;
+    char reason[160]; /* of the last request that got no response */
 };
 
 struct founding {
@@ -190,7 +190,8 @@ static bool take_founders(struct founding *founding, const struct find_founders_
     return true;
 }
 
-static void take_response(struct founding_peer *peer, struct wire_cursor *cursor)
+static void take_response(struct founding_peer *peer, struct wire_cursor *cursor,
+                          const struct peer_origin *origin)
 {
     struct founding *founding = peer->founding;
     struct founding_response *last = &peer->last;
@@ -203,7 +204,6 @@ static void take_response(struct founding_peer *peer, struct wire_cursor *cursor
         return;
     }
     if (response.founders_count > 0) {
-        const struct peer_origin *origin = peer_client_origin(peer->client);
         if (origin->founding == PEER_FOUNDING_PENDING) {
             return; /* the next round gets the founding id too */
         }
@@ -225,57 +225,43 @@ static void take_response(struct founding_peer *peer, struct wire_cursor *cursor
     found(founding);
 }
 
-static void responded(void *context, struct wire_cursor *cursor, bool was_sent, const char *reason)
+static void responded(struct peer_call *call, const struct peer_call_result *result)
 {
-    struct founding_peer *peer = context;
-    (void)was_sent;
-    peer->last.has_responded = false;
-    if (cursor == NULL) {
-        trace_debug("broker %" PRIu32 " cannot be asked who founded the controller group: %s",
-                    peer->last.broker_id, reason);
-        snprintf(peer->reason, sizeof peer->reason, "%s", reason);
-        return;
-    }
-    struct arena arena;
-    arena_init(&arena, RESPONSE_ARENA_BYTES);
-    cursor->arena = &arena;
-    take_response(peer, cursor);
-    arena_free(&arena);
-}
-
-static void client_closed(void *context)
-{
-    struct founding_peer *peer = context;
+    struct founding_peer *peer = container_of(call, struct founding_peer, call);
+    buf_release(call->body.buf);
     peer->is_pending = false;
-    peer->client = NULL;
+    peer->last.has_responded = false;
+    if (result->error != WIRE_ERROR_NONE) {
+        trace_debug("broker %" PRIu32 " cannot be asked who founded the controller group: %s",
+                    peer->last.broker_id, result->reason);
+        snprintf(peer->reason, sizeof peer->reason, "%s", result->reason);
+    } else if (!peer->founding->is_stopping) {
+        struct arena arena;
+        struct wire_cursor cursor;
+        arena_init(&arena, RESPONSE_ARENA_BYTES);
+        wire_cursor_init(&cursor, result->body->buf->data, wire_writer_length(result->body),
+                         &arena);
+        take_response(peer, &cursor, result->origin);
+        arena_free(&arena);
+    }
 }
 
 static void send_request(struct founding_peer *peer)
 {
     struct broker_shard *shard = peer->founding->shard;
-    char host[CLUSTER_HOST_BYTES_MAX + 1];
-    uint16_t port = 0;
-    if (!peer_address_find(shard, peer->last.broker_id, host, &port)) {
-        return;
-    }
-    struct peer_client_options options = {
-        .broker_id = peer->last.broker_id,
-        .host = host,
-        .port = port,
-        .deadline_ns = io_now_ns(shard->loop) + RESPONSE_TIMEOUT_NS,
-        .asks_for_founders = true,
-        .on_closed = client_closed,
-        .context = peer,
-    };
     struct find_founders_request request;
-    struct wire_writer writer;
-    peer->is_pending = true;
-    peer->client = peer_client_open(shard, &options);
+    struct wire_writer body;
     find_founders_request_init(&request);
-    peer_client_begin(&writer, FIND_FOUNDERS_TYPE);
-    find_founders_request_encode(&request, 0, &writer);
-    peer_client_send(peer->client, &writer, responded, peer);
-    peer_client_close_when_idle(peer->client);
+    wire_writer_init(&body, 8);
+    find_founders_request_encode(&request, 0, &body);
+    peer->is_pending = true;
+    peer->call = (struct peer_call){.broker_id = peer->last.broker_id,
+                                    .type = FIND_FOUNDERS_TYPE,
+                                    .body = buf_whole(wire_writer_take(&body)),
+                                    .deadline_ns = io_now_ns(shard->loop) + RESPONSE_TIMEOUT_NS,
+                                    .asks_for_founders = true,
+                                    .done = responded};
+    peer_call_start(shard, &peer->call);
 }
 
 /* Returns true when the other broker closed the connection.  Its log then says why, while this
@@ -362,22 +348,11 @@ static void founding_stop(struct broker_shard *shard)
     struct founding *founding = shard->founding;
     founding->is_stopping = true;
     io_timer_stop(shard->loop, &founding->timer);
-    for (uint32_t i = 0; i < founding->peer_count; i++) {
-        if (founding->peers[i].client != NULL) {
-            peer_client_close(founding->peers[i].client);
-        }
-    }
 }
 
 static bool founding_is_idle(const struct broker_shard *shard)
 {
-    const struct founding *founding = shard->founding;
-    for (uint32_t i = 0; i < founding->peer_count; i++) {
-        if (founding->peers[i].is_pending) {
-            return false;
-        }
-    }
-    return !founding->is_writing;
+    return !shard->founding->is_writing;
 }
 
 static void founding_free(struct broker_shard *shard)

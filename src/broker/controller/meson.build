@@ -23,6 +23,5 @@ broker_sources += files(
   'raft_group_flow.c',
   'raft_group_flow_send.c',
   'registration.c',
-  'relay.c',
   'start_wait.c',
 )

@@ -81,7 +81,7 @@ void flow_look(struct flow *flow)
     if (is_complete(flow)) {
         notify_caller(flow, WIRE_ERROR_NONE);
     }
-    if (flow->is_done && flow->pending == 0 && list_is_empty(&flow->targets)) {
+    if (flow->is_done && flow->pending == 0) {
         list_remove(&flow->node);
         memory_free(flow->groups);
         memory_free(flow);
@@ -163,7 +163,6 @@ static struct flow *flow_new(struct broker_shard *shard, const struct flow_kind 
         group->replica_count = partition->replica_count;
         memcpy(group->replicas, partition->replicas, sizeof group->replicas);
     }
-    list_init(&flow->targets);
     list_append(&shard->flows->flows, &flow->node);
     io_timer_init(&flow->timer, look_due);
     return flow;
@@ -241,7 +240,6 @@ static void raft_group_flows_stop(struct broker_shard *shard)
     list_for_each(&shard->flows->flows, node)
     {
         struct flow *flow = container_of(node, struct flow, node);
-        flow_close_targets(flow);
         notify_caller(flow, WIRE_ERROR_NONE);
         flow_look(flow);
     }

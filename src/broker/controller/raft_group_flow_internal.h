@@ -55,15 +55,10 @@ struct flow {
     struct uuid topic_id;
     struct flow_group *groups;
     uint32_t group_count;
-    uint32_t awaited;    /* groups without a leader */
-    uint32_t pending;    /* requests */
-    struct list targets; /* connections that are not closed yet */
+    uint32_t awaited; /* groups without a leader */
+    uint32_t pending; /* brokers that have not responded to all their requests */
     uint32_t failures;
-    uint32_t local_waiting; /* pending requests to this broker that have not begun */
-    uint32_t local_running;
-    uint32_t local_next; /* first group that may have a waiting request */
-    bool is_serving;
-    bool is_begun;         /* all requests are sent, so the flow may end */
+    bool is_begun;         /* all brokers are pending, so the flow may end */
     bool is_done;          /* the caller was notified */
     struct io_timer timer; /* looks at the deadline and at the live brokers */
     uint64_t deadline_ns;  /* the caller's */
@@ -71,13 +66,10 @@ struct flow {
     void *context;
 };
 
-/* Sends one broker all its requests of the flow, over one connection. */
+/* Sends one broker all its requests of the flow. */
 void flow_send_to(struct flow *flow, uint32_t broker_id);
-/* Closes the flow's connections.  Requests without a response fail some turns later. */
-void flow_close_targets(struct flow *flow);
 
-/* Notifies the caller if the flow is complete, after a response or a closed connection.  May free
- * the flow. */
+/* Notifies the caller if the flow is complete, after a response.  May free the flow. */
 void flow_look(struct flow *flow);
 
 #endif

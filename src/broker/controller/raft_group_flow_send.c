@@ -2,88 +2,93 @@
  *
  * raft_group_flow_send.c -- sends the requests of a flow and reads the responses.
  *
- * Each target broker gets all its requests over one connection, without waiting for responses. This
- * broker passes its own requests to the same handler without a connection.
+ * Each broker gets its requests without waiting for responses, up to REQUESTS_IN_FLIGHT_MAX.
  *
  * Locality: shard 0.
  */
 #include "base/array.h"
 #include "base/memory.h"
 #include "base/trace.h"
-#include "broker/connection/nested_request.h"
+#include "broker/call/peer_call.h"
 #include "broker/controller/raft_group_flow_internal.h"
 #include "broker/peer/peer_dial.h"
-#include "broker/peer/peer_request.h"
-#include "broker/state/broker_hooks.h"
-#include "broker/state/broker_process.h"
+#include "broker/state/broker_shard.h"
 #include "wire/start_partition_raft_group.h"
 #include "wire/stop_partition_raft_group.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
-#define TARGET_DEADLINE_NS 30000000000ull
-/* A request takes kilobytes until its response.  Connections have a limit of their own. */
-#define LOCAL_REQUESTS_MAX 2048
+#define TARGET_DEADLINE_NS (30000 * NS_PER_MS)
+#define REQUESTS_IN_FLIGHT_MAX 2048 /* each takes kilobytes on its broker until the response */
 #define FAILURES_LOGGED_MAX 10
 
+/* A broker that gets requests of the flow. */
 struct flow_target {
-    struct list_node node;
     struct flow *flow;
+    uint32_t broker_id;
     char host[CLUSTER_HOST_BYTES_MAX + 1];
     uint16_t port;
-    struct peer_client *client; /* NULL: this broker itself */
+    uint64_t deadline_ns;
+    uint32_t next_group; /* the first group of the flow that was not looked at yet */
+    uint32_t in_flight;
+    bool is_sending;
+    bool has_responded;
 };
+
+struct flow_request {
+    struct peer_call call;
+    struct flow_target *target;
+    struct flow_group *group;
+};
+
+static void send_more(struct flow_target *target);
 
 /* ---- Responses ---- */
 
-static void note_failure(struct flow *flow, const char *what, int32_t length)
+static void note_failure(struct flow *flow, struct wire_string what)
 {
     if (flow->failures++ < FAILURES_LOGGED_MAX) {
-        trace_warn("%s for topic %s: %.*s", flow->kind->begins, flow->topic, (int)length, what);
+        trace_warn("%s for topic %s: %.*s", flow->kind->begins, flow->topic, what.length,
+                   what.data);
     }
 }
 
-/* The responses to both requests have the same form.  group: NULL for this broker's own. */
-static void take_response(struct flow *flow, struct flow_group *group, struct wire_cursor *cursor,
-                          const char *reason)
+/* The responses to both requests have the same form. */
+static void take_response(struct flow_group *group, const struct wire_writer *body)
 {
     struct start_partition_raft_group_response response;
-    if (cursor == NULL) {
-        note_failure(flow, reason, (int32_t)strlen(reason));
-    } else if (!start_partition_raft_group_response_decode(&response, 0, cursor)) {
-        note_failure(flow, cursor->error, (int32_t)strlen(cursor->error));
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, body->buf->data, wire_writer_length(body), NULL);
+    if (!start_partition_raft_group_response_decode(&response, 0, &cursor)) {
+        note_failure(group->flow, wire_string_from(cursor.error));
     } else if (!response.success) {
-        note_failure(flow, response.message.data, response.message.length);
-        if (group != NULL && response.error_code == WIRE_ERROR_REQUEST_TIMED_OUT) {
+        note_failure(group->flow, response.message);
+        if (response.error_code == WIRE_ERROR_REQUEST_TIMED_OUT) {
             group->stopping_count++; /* REPLICA_BUSY */
         }
     }
-    flow->pending--;
-    flow_look(flow);
 }
 
-static void remote_responded(void *context, struct wire_cursor *cursor, bool was_sent,
-                             const char *reason)
+static void responded(struct peer_call *call, const struct peer_call_result *result)
 {
-    (void)was_sent;
-    struct flow_group *group = context;
-    take_response(group->flow, group, cursor, reason);
-}
-
-static void serve_waiting(struct flow *flow);
-
-static void local_responded(void *context, struct wire_writer *body, const char *reason)
-{
-    struct flow *flow = context;
-    struct wire_cursor cursor;
-    flow->local_running--;
-    serve_waiting(flow); /* before the response, which may free the flow */
-    if (body != NULL) {
-        wire_cursor_init(&cursor, body->buf->data, wire_writer_length(body), NULL);
+    struct flow_request *request = container_of(call, struct flow_request, call);
+    struct flow_target *target = request->target;
+    struct flow *flow = target->flow;
+    if (result->error != WIRE_ERROR_NONE) {
+        note_failure(flow, wire_string_from(result->reason));
+        target->next_group = flow->group_count; /* the broker's reconciler does the rest */
+    } else {
+        if (!target->has_responded && target->broker_id != call->shard->broker_id) {
+            trace_info("Connected to broker at %s:%u for %s", target->host, target->port,
+                       flow->kind->request);
+        }
+        target->has_responded = true;
+        take_response(request->group, result->body);
     }
-    take_response(flow, NULL, body != NULL ? &cursor : NULL, reason);
+    buf_release(call->body.buf);
+    memory_free(request);
+    target->in_flight--;
+    send_more(target);
 }
 
 /* ---- Sending ---- */
@@ -126,153 +131,62 @@ static void encode_stop(const struct flow *flow, const struct flow_group *group,
     stop_partition_raft_group_request_encode(&request, 0, writer);
 }
 
-static void encode(const struct flow *flow, const struct flow_group *group,
-                   struct wire_writer *writer)
-{
-    if (flow->kind->awaits_leaders) {
-        encode_start(flow, group, writer);
-    } else {
-        encode_stop(flow, group, writer);
-    }
-}
-
-static void serve_here(struct flow *flow, const struct flow_group *group)
-{
-    struct wire_writer body;
-    wire_writer_init(&body, 256);
-    encode(flow, group, &body);
-    struct buf *frame = wire_writer_take(&body);
-    struct nested_request nested = {
-        .configuration = flow->flows->shard->hooks->find_request(flow->kind->type),
-        .client_id = {NULL, -1},
-        .frame = frame,
-        .body = frame->data,
-        .body_length = frame->length_bytes,
-        .peer_broker_id = flow->flows->shard->broker_id,
-        .done = local_responded,
-        .context = flow,
-    };
-    nested_request_run(flow->flows->shard, &nested);
-    buf_release(frame);
-}
-
-/* Serves this broker's own requests, as many as may run.  A stopping broker drops the rest. */
-static void serve_waiting(struct flow *flow)
-{
-    if (flow->is_serving) {
-        return;
-    }
-    if (flow->flows->is_stopped) {
-        flow->pending -= flow->local_waiting;
-        flow->local_waiting = 0;
-    }
-    flow->is_serving = true;
-    while (flow->local_waiting > 0 && flow->local_running < LOCAL_REQUESTS_MAX) {
-        const struct flow_group *group = &flow->groups[flow->local_next++];
-        if (array_has_id(group->replicas, group->replica_count, flow->flows->shard->broker_id)) {
-            flow->local_waiting--;
-            flow->local_running++;
-            serve_here(flow, group);
-        }
-    }
-    flow->is_serving = false;
-}
-
 static void send(struct flow_target *target, struct flow_group *group)
 {
     struct flow *flow = target->flow;
-    const char *join = flow->kind->awaits_leaders ? " (join=false)" : "";
-    trace_info("Sending %s to %s:%u for group %" PRIu64 "%s", flow->kind->sends, target->host,
-               target->port, group->raft_group_id, join);
-    flow->pending++;
-    if (target->client == NULL) {
-        flow->local_waiting++;
-        serve_waiting(flow);
-        return;
-    }
-    struct wire_writer request;
-    peer_client_begin(&request, flow->kind->type);
-    encode(flow, group, &request);
-    peer_client_send(target->client, &request, remote_responded, group);
-}
-
-static void target_connected(void *context)
-{
-    struct flow_target *target = context;
-    trace_info("Connected to broker at %s:%u for %s", target->host, target->port,
-               target->flow->kind->request);
-}
-
-static void target_closed(void *context)
-{
-    struct flow_target *target = context;
-    struct flow *flow = target->flow;
-    list_remove(&target->node);
-    memory_free(target);
-    flow_look(flow);
-}
-
-static struct flow_target *target_open(struct flow *flow, uint32_t broker_id)
-{
-    struct broker_shard *shard = flow->flows->shard;
-    struct flow_target *target = memory_allocate_zeroed(sizeof *target);
-    target->flow = flow;
-    if (!peer_address_find(shard, broker_id, target->host, &target->port)) {
-        memory_free(target);
-        return NULL;
-    }
-    list_append(&flow->targets, &target->node);
-    if (broker_id != shard->broker_id) {
-        struct peer_client_options options = {
-            .broker_id = broker_id,
-            .host = target->host,
-            .port = target->port,
-            .deadline_ns = io_now_ns(shard->loop) + TARGET_DEADLINE_NS,
-            .on_connected = target_connected,
-            .on_closed = target_closed,
-            .context = target,
-        };
-        target->client = peer_client_open(shard, &options);
-    }
-    return target;
-}
-
-static void close_when_idle(struct flow_target *target)
-{
-    if (target->client != NULL) {
-        peer_client_close_when_idle(target->client);
+    struct wire_writer body;
+    wire_writer_init(&body, 256);
+    if (flow->kind->awaits_leaders) {
+        encode_start(flow, group, &body);
     } else {
-        target_closed(target);
+        encode_stop(flow, group, &body);
     }
+    trace_info("Sending %s to %s:%u for group %" PRIu64 "%s", flow->kind->sends, target->host,
+               target->port, group->raft_group_id,
+               flow->kind->awaits_leaders ? " (join=false)" : "");
+    struct flow_request *request = memory_allocate(sizeof *request);
+    *request = (struct flow_request){.call = {.broker_id = target->broker_id,
+                                              .type = flow->kind->type,
+                                              .body = buf_whole(wire_writer_take(&body)),
+                                              .deadline_ns = target->deadline_ns,
+                                              .done = responded},
+                                     .target = target,
+                                     .group = group};
+    target->in_flight++;
+    peer_call_start(flow->flows->shard, &request->call);
+}
+
+/* Frees the target after its last response.  A broker that stops sends no further requests. */
+static void send_more(struct flow_target *target)
+{
+    struct flow *flow = target->flow;
+    if (target->is_sending) {
+        return; /* a call has ended inside send() */
+    }
+    target->is_sending = true;
+    while (target->next_group < flow->group_count && target->in_flight < REQUESTS_IN_FLIGHT_MAX &&
+           !flow->flows->is_stopped) {
+        struct flow_group *group = &flow->groups[target->next_group++];
+        if (array_has_id(group->replicas, group->replica_count, target->broker_id)) {
+            send(target, group);
+        }
+    }
+    target->is_sending = false;
+    if (target->in_flight == 0) {
+        memory_free(target);
+        flow->pending--;
+    }
+    flow_look(flow);
 }
 
 void flow_send_to(struct flow *flow, uint32_t broker_id)
 {
-    struct flow_target *target = NULL;
-    for (uint32_t i = 0; i < flow->group_count; i++) {
-        if (!array_has_id(flow->groups[i].replicas, flow->groups[i].replica_count, broker_id)) {
-            continue;
-        }
-        if (target == NULL && (target = target_open(flow, broker_id)) == NULL) {
-            char what[64];
-            int length = snprintf(what, sizeof what, "no address of broker %" PRIu32, broker_id);
-            note_failure(flow, what, length);
-            return;
-        }
-        send(target, &flow->groups[i]);
-    }
-    if (target != NULL) {
-        close_when_idle(target);
-    }
-}
-
-void flow_close_targets(struct flow *flow)
-{
-    list_for_each(&flow->targets, node)
-    {
-        struct flow_target *target = container_of(node, struct flow_target, node);
-        if (target->client != NULL) {
-            peer_client_close(target->client);
-        }
-    }
+    struct broker_shard *shard = flow->flows->shard;
+    struct flow_target *target = memory_allocate(sizeof *target);
+    *target = (struct flow_target){.flow = flow,
+                                   .broker_id = broker_id,
+                                   .deadline_ns = io_now_ns(shard->loop) + TARGET_DEADLINE_NS};
+    (void)peer_address_find(shard, broker_id, target->host, &target->port); /* for the log */
+    flow->pending++;
+    send_more(target);
 }

@@ -5,8 +5,8 @@
 #include "broker/coordinator/registry_call.h"
 
 #include "base/memory.h"
+#include "broker/call/peer_call.h"
 #include "broker/controller/forward.h"
-#include "broker/controller/relay.h"
 #include "broker/coordinator/coordinator_kind.h"
 #include "broker/route/shard_call.h"
 #include "broker/route/topic_place.h"
@@ -22,9 +22,8 @@
 
 struct call {
     struct broker_shard *origin;
-    struct broker_shard *first; /* shard 0 */
-    struct relayed relayed;     /* without a body: the call creates the topic */
-    struct buf *response;       /* NULL: the next two say why */
+    struct peer_call sent; /* without a body: the call creates the topic */
+    struct buf *response;  /* NULL: the next two say why */
     enum wire_error error;
     char message[512];
     void (*done)(void *context, const struct call_registry_response *response);
@@ -44,7 +43,7 @@ static void finish(struct broker_shard *shard, const void *data)
     if (call->response != NULL) {
         struct wire_cursor cursor;
         wire_cursor_init(&cursor, call->response->data, call->response->length_bytes, &arena);
-        is_decoded = call_registry_response_decode(&response, call->relayed.version, &cursor);
+        is_decoded = call_registry_response_decode(&response, call->sent.version, &cursor);
     }
     if (!is_decoded) {
         response = (struct call_registry_response){.error_code = (int16_t)call->error};
@@ -56,7 +55,7 @@ static void finish(struct broker_shard *shard, const void *data)
     call->done(call->context, &response);
     arena_free(&arena);
     buf_release(call->response);
-    buf_release(call->relayed.body);
+    buf_release(call->sent.body.buf);
     memory_free(call);
 }
 
@@ -74,31 +73,22 @@ static void refuse(struct call *call, const char *message)
 
 /* ---- To the leader ---- */
 
-static void relayed(struct relayed *relayed, enum relay_outcome outcome,
-                    struct wire_writer *response)
+static void responded(struct peer_call *sent, const struct peer_call_result *result)
 {
-    struct call *call = container_of(relayed, struct call, relayed);
-    call->response = response != NULL ? buf_reference(response->buf) : NULL;
-    bool may_have_run = outcome == RELAY_SILENT || outcome == RELAY_RESPONDED;
-    end(call, call->first,
-        may_have_run ? WIRE_ERROR_REQUEST_TIMED_OUT : WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
+    struct call *call = container_of(sent, struct call, sent);
+    call->response = result->body != NULL ? buf_reference(result->body->buf) : NULL;
+    end(call, sent->shard,
+        peer_call_may_have_run(result->error) ? WIRE_ERROR_REQUEST_TIMED_OUT
+                                              : WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
 }
 
 static void send_to_leader(struct broker_shard *shard, const void *data)
 {
-    struct call *call = *(struct call *const *)data;
-    struct relay *relay = forwarder_relay(shard->forwarder);
-    call->first = shard;
-    if (relay != NULL) {
-        relay_run(relay, &call->relayed);
-    } else {
-        end(call, shard, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
-    }
+    peer_call_start(shard, &(*(struct call *const *)data)->sent);
 }
 
 static void start(struct call *call, struct call_registry_request request, uint64_t raft_group_id)
 {
-    static const struct client broker = {.is_broker = true};
     int32_t leader = topic_place_leader(call->origin, raft_group_id).id;
     if (leader <= 0) {
         end(call, call->origin, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
@@ -110,12 +100,11 @@ static void start(struct call *call, struct call_registry_request request, uint6
     struct wire_writer body;
     wire_writer_init(&body, 256);
     call_registry_request_encode(&request, version, &body);
-    call->relayed = (struct relayed){.broker_id = (uint32_t)leader,
-                                     .type = CALL_REGISTRY_TYPE,
-                                     .version = version,
-                                     .body = wire_writer_take(&body),
-                                     .client = &broker,
-                                     .done = relayed};
+    call->sent = (struct peer_call){.broker_id = (uint32_t)leader,
+                                    .type = CALL_REGISTRY_TYPE,
+                                    .version = version,
+                                    .body = buf_whole(wire_writer_take(&body)),
+                                    .done = responded};
     shard_notify(call->origin, 0, send_to_leader, &call, sizeof(struct call *));
 }
 

@@ -3,7 +3,7 @@
  * registry_call.h -- sends one CallRegistry (registry/registry.h) to the leader of _schemas, and
  * has that topic created when it is missing.
  *
- * Locality: any shard.  The call travels by way of shard 0 (controller/relay.h).
+ * Locality: any shard.  The call travels by way of shard 0 (call/peer_call.h).
  */
 #ifndef BROKER_COORDINATOR_REGISTRY_CALL_H
 #define BROKER_COORDINATOR_REGISTRY_CALL_H

@@ -14,6 +14,5 @@ broker_sources += files(
   'peer_origin.c',
   'peer_presence.c',
   'peer_profile.c',
-  'peer_request.c',
   'peer_request_frame.c',
 )

@@ -115,6 +115,7 @@ struct broker_shard {
     /* On shard 0 only, else NULL: */
     struct controller *controller;
     struct alive_mark *alive_mark;
+    struct call_pool *calls;
     struct forwarder *forwarder;
     struct generation_keeper *generation_keeper;
     struct metadata_waits *metadata_waits;

@@ -57,6 +57,7 @@ struct request_configuration {
     int16_t version_advertised_min; /* in ApiVersions (Produce: 0, though 3 is served) */
     int16_t version_flexible;       /* first flexible version; INT16_MAX: none */
     bool overlaps_itself; /* may begin while earlier ones of its type run on the connection */
+    bool is_relayed;      /* a broker may run it on another one, inside a Forward */
     bool is_open;         /* ACLs have no bearing on the response */
     struct access_permission permissions[ACCESS_TARGETS];
 };

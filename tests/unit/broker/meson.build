@@ -47,8 +47,7 @@ test('broker_raft_group_flow', executable('test_raft_group_flow', 'test_raft_gro
   dependencies: [base_dependency, io_dependency, wire_dependency, raft_dependency, cluster_dependency,
                  consumer_dependency, producer_dependency, cmocka_dependency]), suite: 'unit')
 test('broker_forward', executable('test_forward', 'test_forward.c', 'loop_turn.c',
-  '../../../src/broker/controller/relay.c',
-  '../../../src/broker/controller/forward.c', '../../../src/broker/peer/peer_request_frame.c',
+  '../../../src/broker/controller/forward.c',
   include_directories: source_include,
   dependencies: [base_dependency, io_dependency, wire_dependency, raft_dependency, cluster_dependency,
                  consumer_dependency, producer_dependency, cmocka_dependency]), suite: 'unit')

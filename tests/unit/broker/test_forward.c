@@ -2,28 +2,22 @@
  *
  * test_forward.c -- tests which broker gets a forwarded request when the sender is no member of the
  * controller group.  Fakes of other brokers, which answer when the test wants it, replace
- * peer_request.c.
+ * peer_call.c.
  */
 #include "loop_turn.h"
 
 #include "base/list.h"
-#include "base/memory.h"
 #include "broker/access/access.h"
-#include "broker/api/request_table.h"
-#include "broker/connection/nested_request.h"
+#include "broker/call/peer_call.h"
+#include "broker/connection/request.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/forward.h"
-#include "broker/peer/peer_dial.h"
 #include "broker/peer/peer_link.h"
-#include "broker/peer/peer_request.h"
-#include "broker/peer/peer_request_frame.h"
-#include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
 #include "wire/forward.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -38,148 +32,73 @@
 
 /* ---- Brokers that do not answer by themselves ---- */
 
-struct peer_client {
-    struct list_node node; /* clients */
-    uint32_t broker_id;
-    uint16_t port;
-    void (*on_closed)(void *context);
-    void *context;
-    peer_response_handler answer; /* NULL: no request waits */
-    void *answer_context;
-    bool is_closing;
-    bool has_a_while; /* has a deadline for closing */
-};
-
-static struct list clients;
+static struct list calls;
 static uint32_t last_asked; /* 0: no broker since the last reset */
 static uint32_t own_leader; /* as the replica of the controller group here knows it; 0: none */
 
-struct peer_client *peer_client_open(struct broker_shard *shard,
-                                     const struct peer_client_options *options)
+static void end_call(struct peer_call *call, const struct peer_call_result *result)
 {
-    (void)shard;
-    struct peer_client *client = memory_allocate_zeroed(sizeof *client);
-    client->broker_id = options->broker_id;
-    client->port = options->port;
-    client->on_closed = options->on_closed;
-    client->context = options->context;
-    list_node_init(&client->node);
-    list_append(&clients, &client->node);
-    return client;
+    list_remove(&call->node);
+    io_timer_stop(call->shard->loop, &call->timer);
+    call->done(call, result);
 }
 
-void peer_client_begin(struct wire_writer *writer, int16_t type)
+static void time_out(struct io_timer *timer)
 {
-    peer_request_frame_begin(writer, type, 0);
+    end_call(container_of(timer, struct peer_call, timer),
+             &(struct peer_call_result){.error = WIRE_ERROR_REQUEST_TIMED_OUT});
 }
 
-void peer_client_send(struct peer_client *client, struct wire_writer *request,
-                      peer_response_handler answer, void *context)
+void peer_call_start(struct broker_shard *shard, struct peer_call *call)
 {
-    wire_writer_free(request);
-    assert_null(client->answer);
-    client->answer = answer;
-    client->answer_context = context;
-    last_asked = client->broker_id;
+    assert_int_not_equal(call->broker_id, shard->broker_id);
+    call->shard = shard;
+    if (call->broker_id >= NEW_BROKER && call->port == 0) {
+        call->done(call, &(struct peer_call_result){.error = WIRE_ERROR_BROKER_NOT_AVAILABLE});
+        return;
+    }
+    last_asked = call->broker_id;
+    list_node_init(&call->node);
+    list_append(&calls, &call->node);
+    io_timer_init(&call->timer, time_out);
+    io_timer_start(shard->loop, &call->timer, call->deadline_ns);
 }
 
-bool peer_client_lacks(const struct peer_client *client, int16_t type, int16_t version)
+void peer_call_hurry(struct peer_call *call, uint64_t deadline_ns)
 {
-    (void)client;
-    (void)type;
-    (void)version;
-    return false;
+    call->deadline_ns = deadline_ns;
 }
 
-void peer_client_close(struct peer_client *client)
+static struct peer_call *call_to(uint32_t broker_id)
 {
-    client->is_closing = true;
-}
-
-void peer_client_close_when_idle(struct peer_client *client)
-{
-    client->is_closing = client->is_closing || client->answer == NULL;
-}
-
-bool peer_client_close_unconnected(struct peer_client *client)
-{
-    (void)client;
-    return false;
-}
-
-void peer_client_close_by(struct peer_client *client, uint64_t deadline_ns)
-{
-    (void)deadline_ns;
-    client->has_a_while = true;
-}
-
-static struct peer_client *client_to(uint32_t broker_id)
-{
-    list_for_each(&clients, node)
+    list_for_each(&calls, node)
     {
-        struct peer_client *client = container_of(node, struct peer_client, node);
-        if (client->broker_id == broker_id) {
-            return client;
+        struct peer_call *call = container_of(node, struct peer_call, node);
+        if (call->broker_id == broker_id) {
+            return call;
         }
     }
     return NULL;
 }
 
-/* Ends the connections that are being closed. */
-static void close_clients(void)
+static bool is_hurried(const struct peer_call *call)
 {
-    struct list open;
-    struct list_node *node = NULL;
-    list_init(&open);
-    while ((node = list_take_first(&clients)) != NULL) {
-        struct peer_client *client = container_of(node, struct peer_client, node);
-        if (!client->is_closing) {
-            list_append(&open, node);
-            continue;
-        }
-        if (client->answer != NULL) {
-            client->answer(client->answer_context, NULL, true, "closed");
-        }
-        client->on_closed(client->context);
-        memory_free(client);
-    }
-    while ((node = list_take_first(&open)) != NULL) {
-        list_append(&clients, node);
-    }
+    return call->deadline_ns < io_now_ns(call->shard->loop) + FAR_MS / 2 * NS_PER_MS;
 }
 
 /* The broker answers that it does not lead, and names the other one as the leader. */
 static void deny(uint32_t broker_id, uint32_t leader)
 {
-    struct peer_client *client = client_to(broker_id);
-    struct forward_response response;
-    struct wire_writer writer;
-    struct wire_cursor cursor;
-    forward_response_init(&response);
-    response.error_code = WIRE_ERROR_NOT_CONTROLLER;
-    response.leader_id = leader;
-    response.leader_host = wire_string_from("named");
-    response.leader_port = leader != UNKNOWN_BROKER ? NAMED_PORT : 0;
-    wire_writer_init(&writer, 64);
-    forward_response_encode(&response, 0, &writer);
-    wire_cursor_init(&cursor, writer.buf->data, wire_writer_length(&writer), NULL);
-    peer_response_handler answer = client->answer;
-    client->answer = NULL;
-    answer(client->answer_context, &cursor, true, "");
-    wire_writer_free(&writer);
+    const struct forward_response response = {
+        .leader_id = leader,
+        .leader_host = wire_string_from("named"),
+        .leader_port = leader != UNKNOWN_BROKER ? NAMED_PORT : 0,
+    };
+    end_call(call_to(broker_id),
+             &(struct peer_call_result){.error = WIRE_ERROR_NOT_CONTROLLER, .envelope = &response});
 }
 
 /* ---- The rest of the broker ---- */
-
-static const struct request_configuration configuration = {.type = 1006,
-                                                           .class = REQUEST_CONTROLLER};
-
-static const struct request_configuration *find_request(int16_t type)
-{
-    return type == configuration.type ? &configuration : NULL;
-}
-
-static const struct broker_hooks hooks = {.find_request = find_request};
 
 uint32_t controller_leader(const struct broker_shard *shard)
 {
@@ -204,25 +123,10 @@ struct broker_shard *broker_shard_at(struct broker *broker, uint32_t position)
     return &broker->shard_states[position];
 }
 
-bool peer_address_find(const struct broker_shard *shard, uint32_t broker_id,
-                       char host[CLUSTER_HOST_BYTES_MAX + 1], uint16_t *port)
-{
-    (void)shard;
-    snprintf(host, CLUSTER_HOST_BYTES_MAX + 1, "peer%u", (unsigned)broker_id);
-    *port = 1;
-    return broker_id != NEW_BROKER && broker_id != UNKNOWN_BROKER;
-}
-
 bool peer_link_responds(const struct peer_links *links, uint32_t broker_id)
 {
     (void)links;
     return broker_id != SILENT_BROKER;
-}
-
-bool peer_link_has_held(const struct peer_links *links, uint32_t broker_id, uint64_t time_ns)
-{
-    (void)time_ns;
-    return peer_link_responds(links, broker_id);
 }
 
 void peer_links_introduce(struct peer_links *links, uint32_t broker_id, struct wire_string host,
@@ -232,13 +136,6 @@ void peer_links_introduce(struct peer_links *links, uint32_t broker_id, struct w
     (void)broker_id;
     (void)host;
     (void)port;
-}
-
-void nested_request_run(struct broker_shard *shard, const struct nested_request *nested)
-{
-    (void)shard;
-    (void)nested;
-    fail();
 }
 
 /* ---- A shard with nothing but a forwarder ---- */
@@ -257,7 +154,7 @@ static void open(struct fixture *fixture)
 {
     struct broker_shard *shard = &fixture->shard;
     memset(fixture, 0, sizeof *fixture);
-    list_init(&clients);
+    list_init(&calls);
     last_asked = 0;
     own_leader = 0;
     for (uint32_t i = 0; i < 3; i++) {
@@ -268,7 +165,6 @@ static void open(struct fixture *fixture)
     fixture->broker.shards = shards_new(1, 1);
     fixture->broker.shard_states = shard;
     shard->broker = &fixture->broker;
-    shard->hooks = &hooks;
     shard->config = &fixture->config;
     shard->shard = shards_get(fixture->broker.shards, 0);
     shard->loop = shard_loop(shard->shard);
@@ -278,23 +174,16 @@ static void open(struct fixture *fixture)
     forwarder_service.make(shard);
 }
 
-static void turn(struct fixture *fixture)
-{
-    loop_turn(fixture->shard.loop);
-    close_clients();
-}
-
 static void close_all(struct fixture *fixture)
 {
-    uint64_t end_ns = thread_cpu_ns() + ANSWER_NS;
+    fixture->shard.is_closing = true;
     forwarder_service.close(&fixture->shard);
-    while (fixture->shard.forwarder != NULL && thread_cpu_ns() < end_ns) {
-        turn(fixture);
+    while (!list_is_empty(&calls)) {
+        time_out(&container_of(list_first(&calls), struct peer_call, node)->timer);
     }
-    turn(fixture);
-    turn(fixture);
-    assert_null(fixture->shard.forwarder);
-    assert_true(list_is_empty(&clients));
+    loop_turn(fixture->shard.loop);
+    loop_turn(fixture->shard.loop);
+    forwarder_service.free(&fixture->shard);
     cluster_metadata_free(fixture->shard.metadata);
     shards_free(fixture->broker.shards);
 }
@@ -312,7 +201,7 @@ static uint32_t wait_until_asked(struct fixture *fixture)
     uint64_t end_ns = thread_cpu_ns() + ANSWER_NS;
     last_asked = 0;
     while (last_asked == 0 && thread_cpu_ns() < end_ns) {
-        turn(fixture);
+        loop_turn(fixture->shard.loop);
     }
     return last_asked;
 }
@@ -323,7 +212,8 @@ static uint32_t ask(struct fixture *fixture, uint32_t timeout_ms)
     struct wire_writer body;
     wire_writer_init(&body, 16);
     wire_write_int32(&body, 1);
-    forward_to_controller(&fixture->shard, configuration.type, 0, &body, timeout_ms, done, fixture);
+    forward_to_controller(&fixture->shard, REGISTER_BROKER_TYPE, 0, &body, timeout_ms, done,
+                          fixture);
     return wait_until_asked(fixture);
 }
 
@@ -332,7 +222,7 @@ static void wait_until_timed_out(struct fixture *fixture)
     uint64_t end_ns = thread_cpu_ns() + ANSWER_NS;
     uint32_t before = fixture->done_count;
     while (fixture->done_count == before && thread_cpu_ns() < end_ns) {
-        turn(fixture);
+        loop_turn(fixture->shard.loop);
     }
     assert_int_equal(fixture->done_count, before + 1);
     assert_int_equal(fixture->error, WIRE_ERROR_REQUEST_TIMED_OUT);
@@ -345,10 +235,12 @@ static void test_a_leader_that_lets_an_ask_time_out_is_left(void **state)
     struct fixture fixture;
     (void)state;
     open(&fixture);
+    own_leader = 1;
+    assert_int_equal(ask(&fixture, FAR_MS), 1);
+    own_leader = 0;
     assert_int_equal(ask(&fixture, SOON_MS), 1);
     wait_until_timed_out(&fixture);
-    assert_true(
-        client_to(1)->has_a_while); /* other requests to this broker may still be answered */
+    assert_true(is_hurried(call_to(1)));
     assert_int_equal(ask(&fixture, FAR_MS), 2);
     close_all(&fixture);
 }
@@ -367,15 +259,19 @@ static void test_a_named_leader_that_lets_an_ask_time_out_is_left(void **state)
     close_all(&fixture);
 }
 
-static void test_the_leader_that_the_group_here_knows_is_not_left(void **state)
+static void test_the_leader_that_the_group_here_knows_is_left_only_for_its_successor(void **state)
 {
     struct fixture fixture;
     (void)state;
     open(&fixture);
     own_leader = 3;
+    assert_int_equal(ask(&fixture, FAR_MS), 3);
     assert_int_equal(ask(&fixture, SOON_MS), 3);
     wait_until_timed_out(&fixture);
-    assert_false(client_to(3)->has_a_while);
+    assert_false(is_hurried(call_to(3)));
+    own_leader = 2;
+    forwarder_wake(fixture.shard.forwarder);
+    assert_true(is_hurried(call_to(3)));
     close_all(&fixture);
 }
 
@@ -400,7 +296,7 @@ static void test_a_leader_that_the_metadata_lacks_is_called_at_the_named_address
     open(&fixture);
     deny(ask(&fixture, FAR_MS), NEW_BROKER);
     assert_int_equal(wait_until_asked(&fixture), NEW_BROKER);
-    assert_int_equal(client_to(NEW_BROKER)->port, NAMED_PORT);
+    assert_int_equal(call_to(NEW_BROKER)->port, NAMED_PORT);
     close_all(&fixture);
 }
 
@@ -429,7 +325,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_leader_that_lets_an_ask_time_out_is_left),
         cmocka_unit_test(test_a_named_leader_that_lets_an_ask_time_out_is_left),
-        cmocka_unit_test(test_the_leader_that_the_group_here_knows_is_not_left),
+        cmocka_unit_test(test_the_leader_that_the_group_here_knows_is_left_only_for_its_successor),
         cmocka_unit_test(test_a_leader_that_denies_is_left_only_for_a_broker_that_answers),
         cmocka_unit_test(test_a_leader_that_the_metadata_lacks_is_called_at_the_named_address),
         cmocka_unit_test(test_a_broker_that_was_named_as_leader_asks_the_others),

@@ -42,12 +42,6 @@ void flow_send_to(struct flow *flow, uint32_t broker_id)
     flow->pending++;
 }
 
-/* Requests without a response fail with their connection. */
-void flow_close_targets(struct flow *flow)
-{
-    flow->pending = 0;
-}
-
 /* ---- A shard with nothing but flows ---- */
 
 struct fixture {
@@ -78,8 +72,17 @@ static void open(struct fixture *fixture)
     snprintf(fixture->topic.name, sizeof fixture->topic.name, "events");
 }
 
+/* The calls without a response fail when the shard closes. */
 static void close_all(struct fixture *fixture)
 {
+    struct list flows;
+    list_init_from(&flows, &fixture->shard.flows->flows);
+    while (!list_is_empty(&flows)) {
+        struct flow *flow = container_of(list_take_first(&flows), struct flow, node);
+        list_append(&fixture->shard.flows->flows, &flow->node);
+        flow->pending = 0;
+        flow_look(flow);
+    }
     assert_true(raft_group_flow_service.is_idle(&fixture->shard));
     raft_group_flow_service.free(&fixture->shard);
     leader_table_free(fixture->shard.leaders);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * api_forward.c -- Forward (1002): serves a request that another broker has received, because this
- * one is the controller leader, or because the other's admin port asks (controller/relay.h).  The
+ * one is the controller leader, or because its schema says `relayed` (call/peer_call.h).  The
  * response contains that of the inner request.
  *
  * Locality: shard 0.
@@ -50,29 +50,6 @@ static void inner_done(void *context, struct wire_writer *inner, const char *rea
                        inner);
 }
 
-/* Returns true for the requests that an admin port sends to any broker. */
-static bool is_relayed(int16_t type, const struct client *client)
-{
-    if (type == LIST_GROUPS_TYPE || type == SHARE_GROUP_DESCRIBE_TYPE ||
-        type == DESCRIBE_SHARE_GROUP_OFFSETS_TYPE) {
-        return true;
-    }
-    if (client->is_broker) {
-        return type == SURVEY_BROKER_TYPE || type == MEASURE_LAG_TYPE || type == CALL_REGISTRY_TYPE;
-    }
-    return type == PRODUCE_TYPE || type == FETCH_TYPE || type == LIST_OFFSETS_TYPE ||
-           type == OFFSET_COMMIT_TYPE || type == DESCRIBE_PRODUCERS_TYPE ||
-           type == LIST_TRANSACTIONS_TYPE || type == OFFSET_FETCH_TYPE || type == JOIN_GROUP_TYPE ||
-           type == SYNC_GROUP_TYPE || type == LEAVE_GROUP_TYPE;
-}
-
-/* Returns true for the requests by which an admin port causes events (admin/api/fault_events.h). */
-static bool is_fault_event(int16_t type)
-{
-    return type == LEAVE_GROUP_TYPE || type == DESCRIBE_TRANSACTIONS_TYPE ||
-           type == INIT_PRODUCER_ID_TYPE;
-}
-
 static enum wire_error check_forward(struct broker_shard *shard,
                                      const struct request_configuration *configuration,
                                      int16_t version, const struct client *client)
@@ -81,8 +58,7 @@ static enum wire_error check_forward(struct broker_shard *shard,
         version > configuration->version_max) {
         return WIRE_ERROR_UNSUPPORTED_VERSION;
     }
-    if (is_relayed(configuration->type, client) ||
-        (shard->config->fault_injection && is_fault_event(configuration->type))) {
+    if (configuration->is_relayed && (client->is_broker || request_is_for_clients(configuration))) {
         bool is_anonymous = strcmp(client->principal, CLIENT_ANONYMOUS) == 0;
         return is_anonymous && client_login_is_demanded(shard->config)
                    ? WIRE_ERROR_SASL_AUTHENTICATION_FAILED
@@ -150,8 +126,7 @@ void api_forward(struct request *request, struct forward_request *forward)
         .body = forward->body.data,
         .body_length = (size_t)forward->body.length,
         .client = &client,
-        .peer_broker_id = configuration->class == REQUEST_CONTROLLER ? request->peer_broker_id : 0,
-        .is_dispatched = is_relayed(configuration->type, &client),
+        .peer_broker_id = request->peer_broker_id,
         .done = inner_done,
         .context = request,
     };

@@ -7,6 +7,7 @@
 #include "admin/view/health.h"
 #include "admin/view/view_layout.h"
 #include "base/assert.h"
+#include "broker/connection/client.h"
 #include "broker/connection/nested_request.h"
 #include "broker/controller/membership_step.h"
 #include "broker/fitness/vote_watch.h"
@@ -52,7 +53,7 @@ static void run_survey(struct shard *shard, struct shard_message *message)
                                   .frame = frame,
                                   .body = frame->data,
                                   .body_length = frame->length_bytes,
-                                  .peer_broker_id = state->broker_id,
+                                  .client = &(struct client){.is_broker = true},
                                   .done = surveyed,
                                   .context = container_of(message, struct survey, message)});
     buf_release(frame);

@@ -1,0 +1,5 @@
+# The one way to call another broker.
+broker_sources += files(
+  'call_pool.c',
+  'peer_call.c',
+)
