@@ -14,16 +14,10 @@
 #include "broker/api/fault_dispatch.h"
 #include "broker/api/request_dispatch.h"
 #include "broker/api/request_table.h"
-#include "broker/api/topic_creation.h"
-#include "broker/api/txn/producer_ids.h"
 #include "broker/config/config_table.h"
 #include "broker/connection/admission.h"
 #include "broker/connection/listener_address.h"
 #include "broker/controller/first_admin.h"
-#include "broker/coordinator/registry_call.h"
-#include "broker/coordinator/share_coordinator.h"
-#include "broker/coordinator/share_host.h"
-#include "broker/coordinator/txn_message.h"
 #include "broker/fault/fault_rule.h"
 #include "broker/first_start.h"
 #include "broker/identity/generation_store.h"
@@ -78,14 +72,7 @@ static const struct broker_hooks broker_hooks = {
     .peer_connected = broker_shard_peer_connected,
     .leader_changed = broker_shard_leader_changed,
     .metadata_changed = broker_shard_metadata_changed,
-    .take_producer_id = producer_ids_take,
-    .await_producer_ids = producer_ids_await_block,
     .partition_features = partition_feature_table,
-    .send_leader_calls = txn_message_send,
-    .store_share_state = share_coordinator_store,
-    .list_share_members = share_host_list_members,
-    .call_registry = registry_call,
-    .create_internal_topic = topic_creation_start_internal,
 };
 
 static void deliver_stop(struct shard *shard, struct shard_message *message)

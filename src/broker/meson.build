@@ -13,7 +13,7 @@ broker_sources = files(
   'start_check.c',
 )
 foreach folder : ['config', 'identity', 'state', 'login', 'disk', 'peer', 'quota', 'connection', 'fault', 'access', 'call', 'route', 'partition',
-                  'compaction', 'tier', 'mirror', 'delay', 'validation', 'share', 'coordinator', 'report', 'controller', 'balancer',
+                  'compaction', 'tier', 'mirror', 'delay', 'validation', 'share', 'coordinator', 'report', 'controller', 'remote', 'balancer',
                   'ownership', 'backup', 'reconcile', 'fitness', 'api']
   subdir(folder)
 endforeach

@@ -3,7 +3,6 @@
  * shard_service_table.c -- the services of a shard, in the order in which they take each step
  * (state/shard_service.h).
  */
-#include "broker/api/txn/producer_ids.h"
 #include "broker/backup/backup_keeper.h"
 #include "broker/backup/backup_pins.h"
 #include "broker/balancer/balancer.h"
@@ -42,6 +41,7 @@
 #include "broker/reconcile/leader_balance.h"
 #include "broker/reconcile/reconciler.h"
 #include "broker/reconcile/repair.h"
+#include "broker/remote/producer_ids.h"
 #include "broker/route/delayed_operation.h"
 #include "broker/route/leader_call.h"
 #include "broker/route/leader_feed.h"

@@ -7,7 +7,7 @@
  *
  *   id, name, coordinator type, feature level   struct internal_topic (cluster/internal_topic.h)
  *   state machine, and the named rest           struct coordinator_kind
- *                                               (broker/coordinator/coordinator_kind.h)
+ *                                               (broker/route/coordinator_kind.h)
  */
 
 /* clang-format off */

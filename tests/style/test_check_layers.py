@@ -54,7 +54,7 @@ class CheckLayers(unittest.TestCase):
         self.assertIn("applier.h is private to src/broker/controller", output)
 
     def test_a_subfolder_has_the_row_of_its_module(self) -> None:
-        self.write("src/broker/api/group/api_heartbeat.c", '#include "broker/api/audit.h"\n#include "base/list.h"\n')
+        self.write("src/broker/api/group/api_heartbeat.c", '#include "broker/access/audit.h"\n#include "base/list.h"\n')
         self.assertEqual(self.check(), (0, ""))
         self.write("src/broker/api/group/api_heartbeat.c", '#include "broker/broker.h"\n')
         self.write("src/base/list.h", '#include "broker/api/group/group_request.h"\n')

@@ -6,8 +6,8 @@
 
 #include "admin/call/shard_query.h"
 #include "base/memory.h"
-#include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/partition_scatter.h"
+#include "broker/route/coordinator_kind.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_process.h"
 #include "wire/list_offsets.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * registry_client.c -- see registry_client.h.  Each attempt goes to this broker, which passes it on
- * to the leader (broker/coordinator/registry_call.h).
+ * to the leader (broker/remote/registry_call.h).
  */
 #include "admin/call/registry_client.h"
 

@@ -7,12 +7,10 @@ broker_api = custom_target('broker_api',
 
 # The dispatch, and the helpers of several subjects.  Each subfolder has a file for each request.
 broker_sources += files(
-  'audit.c',
   'fault_dispatch.c',
   'leader_endpoints.c',
   'request_dispatch.c',
   'request_table.c',
-  'topic_creation.c',
 )
 foreach part : ['records', 'topic', 'group', 'share', 'txn', 'security', 'cluster', 'raft', 'backup', 'registry']
   subdir(part)

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "broker/backup/backup_pins.h"
 #include "broker/backup/backup_round.h"
+#include "broker/call/peer_notify.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_profile.h"
 #include "broker/route/shard_call.h"
@@ -71,19 +72,5 @@ bool backup_message_is_served(const struct broker_shard *shard, uint32_t broker_
 void backup_message_send(struct broker_shard *shard, uint32_t broker_id,
                          const struct tell_backup_request *body)
 {
-    struct wire_writer writer;
-    if (broker_id != shard->broker_id) {
-        int16_t version = body->kind == BACKUP_PROVE ? PROOF_VERSION : VERSION;
-        peer_request_frame_begin(&writer, TELL_BACKUP_TYPE, version);
-        tell_backup_request_encode(body, version, &writer);
-        (void)peer_link_send_written(shard->links, broker_id, &writer);
-        return;
-    }
-    wire_writer_init(&writer, sizeof *body);
-    tell_backup_request_encode(body, VERSION, &writer);
-    struct buf *frame = wire_writer_take(&writer);
-    bool is_served = backup_message_serve(
-        shard, broker_id, (struct buf_slice){frame, frame->data, frame->length_bytes});
-    ensure(is_served);
-    buf_release(frame);
+    peer_notify(shard, broker_id, TELL_BACKUP_TYPE, VERSION, tell_backup_request_encode, body);
 }

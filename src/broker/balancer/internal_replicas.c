@@ -6,7 +6,7 @@
 
 #include "base/trace.h"
 #include "broker/controller/controller.h"
-#include "broker/coordinator/coordinator_kind.h"
+#include "broker/route/coordinator_kind.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/replication_factor.h"
 #include "cluster/feature.h"

@@ -2,4 +2,5 @@
 broker_sources += files(
   'call_pool.c',
   'peer_call.c',
+  'peer_notify.c',
 )

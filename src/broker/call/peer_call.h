@@ -55,8 +55,8 @@ struct peer_call {
     int16_t type;
     int16_t version;
     struct buf_slice body;
-    const struct client *client;  /* whose permissions and quota apply; NULL: this broker sends */
-    struct wire_string client_id; /* that the client has stated */
+    const struct client *client;  /* the sender, for ACLs and quotas; NULL: this broker */
+    struct wire_string client_id; /* from the header of the client's request */
     uint64_t deadline_ns;         /* for another broker; 0: in 20 seconds */
     const char *host; /* with port: the broker's address, in case this broker knows none */
     uint16_t port;

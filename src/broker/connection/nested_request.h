@@ -3,7 +3,7 @@
  * nested_request.h -- runs a request that came by no connection of its own: a broker forwarded it,
  * or this broker sends it to itself.  Its handler runs as for any other request.
  *
- * Locality: shard 0.
+ * Locality: shard 0, or any shard for a request whose handler runs on any.
  */
 #ifndef BROKER_CONNECTION_NESTED_REQUEST_H
 #define BROKER_CONNECTION_NESTED_REQUEST_H

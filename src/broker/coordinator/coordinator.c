@@ -6,9 +6,9 @@
 
 #include "base/assert.h"
 #include "base/task.h"
-#include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/state_machine.h"
 #include "broker/partition/partition_state.h"
+#include "broker/route/coordinator_kind.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
 
@@ -220,14 +220,14 @@ static void attach(struct partition *partition)
         .shard = partition->shard,
         .partition = partition,
         .topic_id = topic->id,
-        .machine = kind->machine,
+        .machine = state_machines[topic->id],
         .timer_ms = INT64_MAX,
     };
     list_init(&coordinator->writes);
     list_init(&coordinator->refused);
     io_timer_init(&coordinator->timer, timer_fired);
-    coordinator->state = kind->machine->create(coordinator, partition->shard);
-    partition->needs_snapshot_tail = !kind->machine->has_optional_snapshot;
+    coordinator->state = coordinator->machine->create(coordinator, partition->shard);
+    partition->needs_snapshot_tail = !coordinator->machine->has_optional_snapshot;
     partition->applier.is_essential = kind->is_essential;
 }
 

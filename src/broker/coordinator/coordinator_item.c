@@ -7,7 +7,7 @@
 #include "base/map.h"
 #include "broker/connection/request.h"
 #include "broker/coordinator/coordinator.h"
-#include "broker/coordinator/coordinator_kind.h"
+#include "broker/route/coordinator_kind.h"
 #include "broker/state/broker_shard.h"
 
 #include <string.h>

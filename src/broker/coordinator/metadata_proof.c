@@ -25,7 +25,7 @@ static void await_block(struct metadata_proof *proof, struct broker_shard *shard
     proof->step = is_old ? PROOF_AWAITS_OLD_BLOCK : PROOF_AWAITS_BLOCK;
     proof->wait.done = block_arrived;
     list_node_init(&proof->wait.node);
-    shard->hooks->await_producer_ids(shard, &proof->wait);
+    producer_ids_await_block(shard, &proof->wait);
 }
 
 void metadata_proof_advance(struct metadata_proof *proof, struct broker_shard *shard,

@@ -13,7 +13,7 @@
 #ifndef BROKER_COORDINATOR_METADATA_PROOF_H
 #define BROKER_COORDINATOR_METADATA_PROOF_H
 
-#include "broker/state/broker_hooks.h"
+#include "broker/remote/producer_ids.h"
 
 #include <stdbool.h>
 #include <stdint.h>

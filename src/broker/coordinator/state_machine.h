@@ -49,6 +49,9 @@ struct state_machine {
     bool has_optional_snapshot; /* earlier builds hosted the topic without this machine */
 };
 
+/* By enum internal_topic_id. */
+extern const struct state_machine *const state_machines[];
+
 /* Proposes a batch and takes over its reference.  Calls write->done once, never from inside this
  * call.  After NOT_COORDINATOR the batch may still be committed: clients repeat their request at
  * the next coordinator. */

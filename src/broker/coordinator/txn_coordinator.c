@@ -11,9 +11,9 @@
 #include "base/trace.h"
 #include "broker/connection/request.h"
 #include "broker/coordinator/coordinator.h"
-#include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/state_machine.h"
 #include "broker/coordinator/txn_markers.h"
+#include "broker/route/coordinator_kind.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
 
@@ -238,7 +238,7 @@ static void decided(struct txn_request *request)
     }
     if (request->needs_fresh_id && !request->has_fresh_id) {
         txn->id_wait.done = submit_with_fresh_id;
-        shard->hooks->take_producer_id(shard, &txn->id_wait);
+        producer_ids_take(shard, &txn->id_wait);
     } else if (request->needs_confirmation) {
         coordinator_item_done_if_confirmed(&txn->call.item, request->error);
     } else {

@@ -9,7 +9,7 @@
 #define BROKER_COORDINATOR_TXN_COORDINATOR_H
 
 #include "broker/coordinator/coordinator_item.h"
-#include "broker/state/broker_hooks.h"
+#include "broker/remote/producer_ids.h"
 #include "txn/txn.h"
 
 /* A request to a coordinator.  The result's error is that of the item, and no replaced leader gives

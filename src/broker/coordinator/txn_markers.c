@@ -6,7 +6,7 @@
 
 #include "base/memory.h"
 #include "base/trace.h"
-#include "broker/coordinator/coordinator_kind.h"
+#include "broker/route/coordinator_kind.h"
 #include "broker/route/leader_call.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
@@ -94,9 +94,8 @@ static bool route_to_partition(struct leader_call *call)
     return true;
 }
 
-static void write_marker(const struct leader_call *call, void *context)
+static void write_marker(const struct leader_call *call, struct tell_transactions_request *message)
 {
-    struct tell_transactions_request *message = context;
     const struct ending *ending = container_of(call, struct marker_call, call)->ending;
     const txn_state *state = ending->state;
     counter_add(&call->shard->stats.txn.marker_retries, call->attempts > 1);

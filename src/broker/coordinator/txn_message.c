@@ -8,7 +8,6 @@
 #include "base/memory.h"
 #include "broker/coordinator/txn_coordinator.h"
 #include "broker/partition/partition_markers.h"
-#include "broker/peer/peer_link.h"
 #include "broker/route/leader_call.h"
 #include "broker/state/broker_shard.h"
 #include "wire/tell_transactions.h"
@@ -189,33 +188,4 @@ bool txn_message_serve(struct broker_shard *shard, uint32_t from_broker_id, stru
         }
     }
     return is_valid;
-}
-
-void txn_message_send(struct broker_shard *shard, const struct leader_call_batch *batch)
-{
-    struct tell_transactions_request_verification verifications[LEADER_CALL_BATCH_MAX];
-    struct tell_transactions_request_marker markers[LEADER_CALL_BATCH_MAX];
-    struct tell_transactions_request_reply responses[LEADER_CALL_BATCH_MAX];
-    struct tell_transactions_request message = {
-        .verifications = verifications, .markers = markers, .replies = responses};
-    for (uint32_t i = 0; i < batch->response_count; i++) {
-        responses[message.replies_count++] = (struct tell_transactions_request_reply){
-            batch->responses[i].call_id, (int16_t)batch->responses[i].error};
-    }
-    for (uint32_t i = 0; i < batch->call_count; i++) {
-        batch->calls[i]->type->write(batch->calls[i], &message);
-    }
-    if (batch->broker_id != shard->broker_id) {
-        (void)peer_link_notify(shard->links, batch->broker_id, TELL_TRANSACTIONS_TYPE,
-                               tell_transactions_request_encode, &message);
-        return;
-    }
-    struct wire_writer writer;
-    wire_writer_init(&writer, 256);
-    tell_transactions_request_encode(&message, TXN_MESSAGE_VERSION, &writer);
-    struct buf *body = wire_writer_take(&writer);
-    bool is_valid = txn_message_serve(shard, shard->broker_id,
-                                      (struct buf_slice){body, body->data, body->length_bytes});
-    ensure(is_valid);
-    buf_release(body);
 }

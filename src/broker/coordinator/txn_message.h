@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * txn_message.h -- TellTransactions, the message that carries calls to leaders (leader_call.h):
+ * txn_message.h -- serves TellTransactions, which carries calls to leaders (leader_call.h):
  * verifications to coordinators, markers to partitions, and the responses to both.
  *
  * Locality: any shard, which passes the message on to the other shards that it concerns.
@@ -14,12 +14,9 @@
 #include <stdint.h>
 
 struct broker_shard;
-struct leader_call_batch;
 
 #define TXN_MESSAGE_VERSION 0
 
-/* Sends over the shard's links.  A message to this broker skips the network. */
-void txn_message_send(struct broker_shard *shard, const struct leader_call_batch *batch);
 /* Takes references to the body as needed.  Returns false and does nothing when it is invalid. */
 bool txn_message_serve(struct broker_shard *shard, uint32_t from_broker_id, struct buf_slice body);
 

@@ -26,6 +26,7 @@
 #include "broker/delay/delay_status.h"
 #include "broker/partition/appender.h"
 #include "broker/peer/cluster_time.h"
+#include "broker/remote/producer_ids.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
 
@@ -461,7 +462,7 @@ static uint64_t announce(struct delay_forwarder *forwarder, struct time_range ti
         return LOOK_NS;
     }
     if (progress.route.producer_id < 0 || progress.route.producer_epoch >= INT16_MAX - 1) {
-        forwarder->shard->hooks->take_producer_id(forwarder->shard, &forwarder->producer_wait);
+        producer_ids_take(forwarder->shard, &forwarder->producer_wait);
         return LOOK_NS;
     }
     if (list_is_empty(&forwarder->stragglers)) {

@@ -5,8 +5,8 @@
 #include "broker/partition/appender.h"
 
 #include "base/array.h"
+#include "broker/call/peer_notify.h"
 #include "broker/partition/partition_scatter.h"
-#include "broker/peer/peer_link.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/append_batch.h"
@@ -55,7 +55,7 @@ static void borrow_producer(struct append *append)
         append->has_loan = true;
         take_producer(append, appender->spare[--appender->spare_count]);
     } else if (!list_is_linked(&append->wait.node) && !shard->is_closing) {
-        shard->hooks->take_producer_id(shard, &append->wait);
+        producer_ids_take(shard, &append->wait);
     }
 }
 
@@ -155,26 +155,14 @@ static bool route(struct leader_call *call)
 static void send_attempt(const struct leader_call *call, uint32_t broker_id)
 {
     const struct append *append = container_of(call, struct append, call);
-    struct broker_shard *shard = call->shard;
     const struct append_batch_request message = {
         .call_id = call->id,
         .raft_group_id = (int64_t)call->raft_group_id,
         .is_admitted = append->writer == TOPIC_WRITER_DELAY,
         .batch = {append->batch->data, (int32_t)append->batch->length_bytes},
     };
-    if (broker_id != shard->broker_id) {
-        (void)peer_link_notify(shard->links, broker_id, APPEND_BATCH_TYPE,
-                               append_batch_request_encode, &message);
-        return;
-    }
-    struct wire_writer writer;
-    wire_writer_init(&writer, sizeof message + append->batch->length_bytes);
-    append_batch_request_encode(&message, VERSION, &writer);
-    struct buf *body = wire_writer_take(&writer);
-    bool is_valid =
-        appender_serve(shard, broker_id, (struct buf_slice){body, body->data, body->length_bytes});
-    ensure(is_valid);
-    buf_release(body);
+    peer_notify(call->shard, broker_id, APPEND_BATCH_TYPE, VERSION, append_batch_request_encode,
+                &message);
 }
 
 static void responded(struct leader_call *call, enum wire_error error)

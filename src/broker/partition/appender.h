@@ -17,8 +17,8 @@
 
 #include "base/buf.h"
 #include "base/uuid.h"
+#include "broker/remote/producer_ids.h"
 #include "broker/route/leader_call.h"
-#include "broker/state/broker_hooks.h"
 #include "cluster/topic_rules.h"
 #include "wire/batch.h"
 

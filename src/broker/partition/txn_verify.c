@@ -47,9 +47,9 @@ static bool route_to_coordinator(struct leader_call *call)
     return true;
 }
 
-static void write_verification(const struct leader_call *call, void *context)
+static void write_verification(const struct leader_call *call,
+                               struct tell_transactions_request *message)
 {
-    struct tell_transactions_request *message = context;
     const struct verify_call *own = container_of(call, struct verify_call, call);
     message->verifications[message->verifications_count++] =
         (struct tell_transactions_request_verification){

@@ -38,7 +38,7 @@ void peer_request_frame_set_version(struct wire_writer *writer, int16_t version)
 struct buf *peer_request_frame_take(struct wire_writer *writer)
 {
     size_t length = wire_writer_length(writer);
-    require(length >= 14 && length - 4 <= INT32_MAX);
+    require(length >= PEER_REQUEST_HEAD_BYTES && length - 4 <= INT32_MAX);
     wire_patch_int32(writer, 0, (int32_t)(length - 4));
     return wire_writer_take(writer);
 }

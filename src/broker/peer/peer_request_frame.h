@@ -15,6 +15,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define PEER_REQUEST_HEAD_BYTES 14 /* size, type, version, correlation id, and a null client id */
+
 struct broker_shard;
 
 /* Starts a request: writes the header, behind which the caller writes the body. */

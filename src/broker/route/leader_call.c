@@ -5,11 +5,13 @@
 #include "broker/route/leader_call.h"
 
 #include "base/array.h"
+#include "broker/call/peer_notify.h"
 #include "broker/peer/peer_link.h"
 #include "broker/route/leader_table.h"
-#include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
+#include "wire/tell_transactions.h"
 
+#define BATCH_MAX 128 /* calls in one message, and responses too */
 #define PAUSE_MIN_NS (5 * 1000000ull)
 #define PAUSE_MAX_NS (250 * 1000000ull)
 #define LOOK_NS (100 * 1000000ull) /* for a new leader, while an attempt is under way */
@@ -20,7 +22,7 @@ struct outbox {
     struct list_node node;
     uint32_t broker_id;
     struct list calls;
-    struct leader_call_response *responses;
+    struct tell_transactions_request_reply *responses;
     uint32_t response_count;
     uint32_t response_capacity;
 };
@@ -62,24 +64,29 @@ static struct outbox *outbox_for(struct leader_calls *calls, uint32_t broker_id)
 
 static void send_outbox(struct broker_shard *shard, struct outbox *outbox)
 {
-    struct leader_call_batch batch = {.broker_id = outbox->broker_id};
+    struct tell_transactions_request_verification verifications[BATCH_MAX];
+    struct tell_transactions_request_marker markers[BATCH_MAX];
+    struct tell_transactions_request_reply replies[BATCH_MAX];
     for (uint32_t sent = 0; sent < outbox->response_count || !list_is_empty(&outbox->calls);) {
-        batch.call_count = batch.response_count = 0;
-        while (batch.response_count < LEADER_CALL_BATCH_MAX && sent < outbox->response_count) {
-            batch.responses[batch.response_count++] = outbox->responses[sent++];
+        struct tell_transactions_request message = {
+            .verifications = verifications, .markers = markers, .replies = replies};
+        while (message.replies_count < BATCH_MAX && sent < outbox->response_count) {
+            replies[message.replies_count++] = outbox->responses[sent++];
         }
-        while (batch.call_count < LEADER_CALL_BATCH_MAX && !list_is_empty(&outbox->calls)) {
+        while (message.verifications_count + message.markers_count < BATCH_MAX &&
+               !list_is_empty(&outbox->calls)) {
             struct leader_call *call =
                 container_of(list_take_first(&outbox->calls), struct leader_call, node);
             call->attempts++;
             if (call->type->send != NULL) {
                 call->type->send(call, outbox->broker_id);
             } else {
-                batch.calls[batch.call_count++] = call;
+                call->type->write(call, &message);
             }
         }
-        if (batch.call_count + batch.response_count > 0) {
-            shard->hooks->send_leader_calls(shard, &batch);
+        if (message.verifications_count + message.markers_count + message.replies_count > 0) {
+            peer_notify(shard, outbox->broker_id, TELL_TRANSACTIONS_TYPE, 0,
+                        tell_transactions_request_encode, &message);
         }
     }
     outbox->response_count = 0;
@@ -176,7 +183,8 @@ void leader_calls_respond(struct broker_shard *shard, uint32_t broker_id, int64_
     struct leader_calls *calls = shard->leader_calls;
     struct outbox *outbox = outbox_for(calls, broker_id);
     array_reserve(outbox->responses, outbox->response_capacity, outbox->response_count + 1);
-    outbox->responses[outbox->response_count++] = (struct leader_call_response){call_id, error};
+    outbox->responses[outbox->response_count++] =
+        (struct tell_transactions_request_reply){call_id, (int16_t)error};
     depart_soon(calls);
 }
 

@@ -2,10 +2,10 @@
  *
  * leader_call.h -- a retried call to the leader of a Raft group, wherever it is.
  *
- * The calls and responses of a turn leave as one message for each broker.  The hook
- * send_leader_calls encodes and sends it.  A call is sent again until its owner ends it: after a
- * response, after a change of leader, and after a second of silence.  So every call must be safe to
- * repeat.
+ * The small calls and the responses of a turn leave as one TellTransactions for each broker, and a
+ * large call as a request of its own (call/peer_notify.h).  Either may get lost, so a call is sent
+ * again until its owner ends it: after a response, after a change of leader, and after a second of
+ * silence.  Every call must therefore be safe to repeat.
  *
  * Locality: one set for each shard.
  */
@@ -19,14 +19,15 @@
 #include "wire/error.h"
 
 struct leader_call;
+struct tell_transactions_request;
 
 /* No function is called from inside leader_call_start(). */
 struct leader_call_type {
     /* Called before each attempt, and four times a second at least.  Sets call->raft_group_id; 0
      * means not now.  Returns false when it has ended the call. */
     bool (*route)(struct leader_call *call);
-    /* Adds the call to the message of send_leader_calls. */
-    void (*write)(const struct leader_call *call, void *message);
+    /* Adds the call to the message, which has room for it. */
+    void (*write)(const struct leader_call *call, struct tell_transactions_request *message);
     /* Takes the response to any of the attempts, and may end the call. */
     void (*responded)(struct leader_call *call, enum wire_error error);
     /* Replaces write for a large call, and sends it as a message of its own.  May be NULL. */
@@ -47,22 +48,6 @@ struct leader_call {
     uint64_t pause_ns;
     uint64_t awaited_until_ns; /* 0: no attempt is under way */
     uint64_t term;             /* of the leader that got the last attempt */
-};
-
-#define LEADER_CALL_BATCH_MAX 128
-
-struct leader_call_response {
-    int64_t call_id;
-    enum wire_error error;
-};
-
-/* The content of one message, which may get lost. */
-struct leader_call_batch {
-    uint32_t broker_id;
-    uint32_t call_count;
-    uint32_t response_count;
-    const struct leader_call *calls[LEADER_CALL_BATCH_MAX];
-    struct leader_call_response responses[LEADER_CALL_BATCH_MAX];
 };
 
 extern const struct shard_service leader_call_service;

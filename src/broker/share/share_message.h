@@ -5,7 +5,7 @@
  *
  * TellTransactions carries the answers that are an error code alone.
  *
- * Locality: any shard, which passes the message on to the shard that it concerns.
+ * Locality: any shard.  api_tell_shares.c passes a message on to the shard that it concerns.
  */
 #ifndef BROKER_SHARE_SHARE_MESSAGE_H
 #define BROKER_SHARE_SHARE_MESSAGE_H
@@ -37,16 +37,17 @@ struct share_call {
 
 /* The function responded of every share_call, by which an answer recognizes such a call. */
 void share_call_responded(struct leader_call *call, enum wire_error error);
+void share_call_take_answer(struct broker_shard *shard, const struct tell_shares_request *answer);
+/* Takes a SHARE_MESSAGE_ORDER, on the shard of its partition. */
+void share_orders_take(struct broker_shard *shard, const struct share_message *message);
 
 /* Returns the number by which locks name a member; the same on every broker, and not 0. */
 uint64_t share_member_of(struct wire_string member_id);
 void share_members_add(struct wire_writer *members, struct wire_string member_id);
 
+bool share_message_is_valid(const struct tell_shares_request *body);
 /* The message may get lost.  A message to this broker skips the network. */
 void share_message_send(struct broker_shard *shard, uint32_t broker_id,
                         const struct tell_shares_request *body);
-/* Returns false and does nothing when the body is invalid. */
-bool share_message_serve(struct broker_shard *shard, uint32_t from_broker_id, int16_t version,
-                         struct buf_slice body);
 
 #endif

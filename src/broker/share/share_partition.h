@@ -150,7 +150,6 @@ void share_store_cancel(struct share_partition *share);
 
 /* ---- share_orders.c ---- */
 
-void share_orders_take(struct broker_shard *shard, const struct share_message *message);
 void share_orders_serve(struct share_partition *share);
 /* has_no_state: the state is deleted or was never made, which fulfils some orders. */
 void share_orders_end(struct share_partition *share, enum wire_error error, bool has_no_state);

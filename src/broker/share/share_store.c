@@ -10,8 +10,8 @@
  */
 #include "base/trace.h"
 #include "broker/partition/partition.h"
+#include "broker/remote/topic_creation.h"
 #include "broker/share/share_partition.h"
-#include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/internal_topic.h"
 
@@ -40,8 +40,8 @@ static bool route(struct leader_call *call)
         internal_topic_is_enabled(shard->metadata, INTERNAL_TOPIC_SHARES)) {
         shard->shares->is_creating_topic = true;
         shard->shares->pending_count++;
-        shard->hooks->create_internal_topic(shard, internal_topics[INTERNAL_TOPIC_SHARES].name.data,
-                                            topic_created);
+        topic_creation_start_internal(shard, internal_topics[INTERNAL_TOPIC_SHARES].name.data,
+                                      topic_created);
     }
     return true;
 }

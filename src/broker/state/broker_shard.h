@@ -33,7 +33,7 @@
 
 struct broker;
 
-/* Producer ids that a shard may hand out without asking the controller (api/txn/producer_ids.h). */
+/* Producer ids that a shard may hand out without asking the controller (remote/producer_ids.h). */
 struct producer_id_pool {
     int64_t next;
     int64_t end;        /* next == end: none left */

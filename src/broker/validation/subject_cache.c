@@ -7,7 +7,7 @@
 #include "base/array.h"
 #include "base/trace.h"
 #include "broker/partition/partition_state.h"
-#include "broker/state/broker_hooks.h"
+#include "broker/remote/registry_call.h"
 #include "broker/state/broker_shard.h"
 #include "registry/registry.h"
 
@@ -103,7 +103,7 @@ static void ask(struct subject *subject, struct wire_string after_subject, int32
         request.action = REGISTRY_LIST_SCHEMAS;
         request.subject = wire_string_from(prefix);
     }
-    subject->shard->hooks->call_registry(subject->shard, &request, take_page, subject);
+    registry_call(subject->shard, &request, take_page, subject);
 }
 
 static bool accompanies_live_version(const struct subject *subject, struct wire_string name)

@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "broker/broker.h"
-#include "broker/coordinator/registry_call.h"
+#include "broker/remote/registry_call.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/broker_shard.h"
 #include "cluster_sim/cluster_sim.h"

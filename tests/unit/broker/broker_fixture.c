@@ -3,8 +3,7 @@
  * broker_fixture.c -- see broker_fixture.h.
  */
 #include "broker_fixture.h"
-#include "broker/api/txn/producer_ids.h"
-#include "broker/coordinator/txn_message.h"
+#include "broker/api/request_table.h"
 #include "broker/state/broker_hooks.h"
 
 #include "broker/api/records/fetch_session.h"
@@ -56,9 +55,8 @@ void fixture_open(struct fixture *fixture)
     fixture->shards = shards_new(1, 1);
 
     struct broker_shard *shard = &fixture->shard;
-    static const struct broker_hooks hooks = {.take_producer_id = producer_ids_take,
-                                              .partition_features = partition_feature_table,
-                                              .send_leader_calls = txn_message_send};
+    static const struct broker_hooks hooks = {.find_request = request_configuration_find,
+                                              .partition_features = partition_feature_table};
     shard->hooks = &hooks;
     shard->config = &fixture->config;
     shard->shard = shards_get(fixture->shards, 0);

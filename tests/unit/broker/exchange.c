@@ -7,7 +7,6 @@
 
 #include "base/crc32c.h"
 #include "broker/api/request_table.h"
-#include "broker/api/txn/producer_ids.h"
 #include "broker/compaction/partition_compaction.h"
 #include "broker/connection/client.h"
 #include "broker/partition/appender.h"
@@ -15,6 +14,7 @@
 #include "broker/partition/partition_scatter.h"
 #include "broker/partition/record_read.h"
 #include "broker/partition/time_audit.h"
+#include "broker/remote/producer_ids.h"
 #include "broker/route/delayed_operation.h"
 #include "broker/route/leader_call.h"
 #include "broker/share/share_fetch.h"

@@ -18,9 +18,10 @@ test('broker_start_partition_raft_group', executable('test_start_partition_raft_
 test('broker_schema_validation', executable('test_schema_validation', 'test_schema_validation.c',
   link_args: '-Wl,--wrap=io_now_ns', link_whole: partition_test_library, dependencies: partition_base), suite: 'unit')
 
-# The two sources that expand the table of internal topics are compiled again, with one row more.
+# The sources that expand the table of internal topics are compiled again, with one row more.
 test('broker_toy_coordinator', executable('test_toy_coordinator', 'test_toy_coordinator.c', 'toy_coordinator/toy_machine.c',
-  '../../../src/cluster/internal_topic.c', '../../../src/broker/coordinator/coordinator_kind.c',
+  '../../../src/cluster/internal_topic.c', '../../../src/broker/route/coordinator_kind.c',
+  '../../../src/broker/coordinator/state_machine_table.c',
   include_directories: include_directories('toy_coordinator'),
   link_whole: partition_test_library, dependencies: partition_base), suite: 'unit')
 
@@ -84,7 +85,7 @@ test('broker_metadata_proof', executable('test_metadata_proof', 'test_metadata_p
   dependencies: [base_dependency, wire_dependency, cluster_dependency, cmocka_dependency]), suite: 'unit')
 
 test('broker_producer_ids', executable('test_producer_ids', 'test_producer_ids.c',
-  '../../../src/broker/api/txn/producer_ids.c',
+  '../../../src/broker/remote/producer_ids.c',
   dependencies: [base_dependency, wire_dependency, cluster_dependency, cmocka_dependency]), suite: 'unit')
 
 # Client connections on a loop that the test turns.

@@ -23,7 +23,7 @@ bool consumer_table_knows_all_topics(const struct consumer_table *table)
     return knows_all_topics;
 }
 
-static void await_producer_ids(struct broker_shard *asking, struct producer_id_wait *wait)
+void producer_ids_await_block(struct broker_shard *asking, struct producer_id_wait *wait)
 {
     list_append(&asking->producer_ids.waiting, &wait->node);
     asking->producer_ids.is_fetching = true;
@@ -45,9 +45,7 @@ static bool holds_after_tick(void)
 static int set_up(void **state)
 {
     (void)state;
-    static const struct broker_hooks hooks = {.await_producer_ids = await_producer_ids};
-    shard =
-        (struct broker_shard){.hooks = &hooks, .metadata = &metadata, .metadata_is_loaded = true};
+    shard = (struct broker_shard){.metadata = &metadata, .metadata_is_loaded = true};
     proof = (struct metadata_proof){0};
     metadata.next_producer_id = 1000;
     list_init(&shard.producer_ids.waiting);

@@ -5,8 +5,8 @@
  * known as duplicates.
  */
 #include "broker/api/records/fetch_session.h"
+#include "broker/api/request_table.h"
 #include "broker/backup/partition_pin.h"
-#include "broker/coordinator/txn_message.h"
 #include "broker/partition/partition.h"
 #include "broker/partition/partition_retention.h"
 #include "broker/partition/partition_scatter.h"
@@ -162,7 +162,7 @@ static void world_open(struct world *world)
         features[i + 1] = partition_feature_table[i];
     }
     static const struct broker_hooks hooks = {.partition_features = features,
-                                              .send_leader_calls = txn_message_send};
+                                              .find_request = request_configuration_find};
     shard->hooks = &hooks;
     shard_start_partition_services(shard);
     shard->fetch_sessions = fetch_session_table_new(

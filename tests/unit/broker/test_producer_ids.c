@@ -2,8 +2,8 @@
  *
  * test_producer_ids.c -- a shard's block of producer ids, over a controller that the test plays.
  */
-#include "broker/api/txn/producer_ids.h"
 #include "broker/controller/forward.h"
+#include "broker/remote/producer_ids.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/metadata.h"
 #include "wire/allocate_producer_ids.h"

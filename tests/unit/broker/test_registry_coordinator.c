@@ -3,8 +3,8 @@
  * test_registry_coordinator.c -- when the leader of _schemas answers, and what it says when it
  * loses the lead.
  */
-#include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/registry_coordinator.h"
+#include "broker/route/coordinator_kind.h"
 #include "broker_fixture.h"
 #include "cluster/feature.h"
 #include "fake_group.h"

@@ -3,7 +3,7 @@
  * test_schema_validation.c -- tests Produce to topics that demand schema ids, over a registry and a
  * clock that the test plays.
  */
-#include "broker/state/broker_hooks.h"
+#include "broker/remote/registry_call.h"
 #include "broker/validation/subject_cache.h"
 #include "broker_fixture.h"
 #include "cluster/feature.h"
@@ -25,7 +25,6 @@
 #define RETRY WIRE_ERROR_NOT_ENOUGH_REPLICAS
 
 static struct fixture fixture;
-static struct broker_hooks hooks;
 
 /* ---- The clock and the registry ---- */
 
@@ -49,10 +48,9 @@ static struct {
     int32_t after_number;
 } asked;
 
-static void call_registry(struct broker_shard *shard, const struct call_registry_request *request,
-                          void (*done)(void *context,
-                                       const struct call_registry_response *response),
-                          void *context)
+void registry_call(struct broker_shard *shard, const struct call_registry_request *request,
+                   void (*done)(void *context, const struct call_registry_response *response),
+                   void *context)
 {
     (void)shard;
     assert_null(asked.done);
@@ -240,9 +238,6 @@ static int open_topic(void **state)
     skipped_ns = 0;
     asked.done = NULL;
     fixture_open(&fixture);
-    hooks = *fixture.shard.hooks;
-    hooks.call_registry = call_registry;
-    fixture.shard.hooks = &hooks;
     raise_to(CLUSTER_LEVEL_REGISTRY);
     fixture_add_topic(&fixture, "t", 2, (const char *[]){VALUES, "true", NULL});
     return 0;

@@ -7,8 +7,8 @@
  */
 #include "broker/coordinator/coordinator.h"
 #include "broker/coordinator/coordinator_item.h"
-#include "broker/coordinator/coordinator_kind.h"
 #include "broker/partition/partition_state.h"
+#include "broker/route/coordinator_kind.h"
 #include "broker_fixture.h"
 #include "fake_group.h"
 #include "loop_turn.h"

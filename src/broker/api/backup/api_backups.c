@@ -6,8 +6,8 @@
  * Locality: shard 0 of the controller leader; other brokers respond with NOT_CONTROLLER.
  */
 #include "broker/access/access.h"
+#include "broker/access/audit.h"
 #include "broker/api/api.h"
-#include "broker/api/audit.h"
 #include "broker/backup/backup_keeper.h"
 #include "broker/controller/advertised_controller.h"
 #include "wire/alter_backups.h"

@@ -6,8 +6,8 @@
  * Locality: shard 0 of the controller leader; other brokers respond with NOT_CONTROLLER.
  */
 #include "broker/access/access.h"
+#include "broker/access/audit.h"
 #include "broker/api/api.h"
-#include "broker/api/audit.h"
 #include "broker/balancer/balancer.h"
 #include "broker/controller/controller.h"
 #include "wire/balance_cluster.h"

@@ -8,8 +8,8 @@
  *
  * Locality: shard 0 of the controller leader; other brokers respond with NOT_CONTROLLER.
  */
+#include "broker/access/audit.h"
 #include "broker/api/api.h"
-#include "broker/api/audit.h"
 #include "broker/controller/metadata_write.h"
 #include "broker/state/broker_shard.h"
 #include "wire/recommission_broker.h"

@@ -5,8 +5,8 @@
  * Locality: the shard of the request; perform and committed on the coordinator's.
  */
 #include "broker/access/access.h"
+#include "broker/access/audit.h"
 #include "broker/api/api.h"
-#include "broker/api/audit.h"
 #include "broker/api/group/group_request.h"
 #include "broker/state/broker_shard.h"
 #include "wire/offset_commit.h"

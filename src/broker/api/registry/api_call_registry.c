@@ -6,8 +6,8 @@
  * Locality: shard 0.
  */
 #include "broker/api/api.h"
-#include "broker/coordinator/registry_call.h"
 #include "broker/coordinator/registry_coordinator.h"
+#include "broker/remote/registry_call.h"
 
 static void pass_back(void *request, const struct call_registry_response *response)
 {

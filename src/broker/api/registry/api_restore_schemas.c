@@ -6,9 +6,9 @@
  * Locality: the shard of the request.
  */
 #include "broker/access/access.h"
+#include "broker/access/audit.h"
 #include "broker/api/api.h"
-#include "broker/api/audit.h"
-#include "broker/coordinator/registry_call.h"
+#include "broker/remote/registry_call.h"
 #include "wire/restore_schemas.h"
 
 static void respond(struct request *request, enum wire_error error, struct wire_string message)

@@ -7,8 +7,8 @@
  * Locality: the shard of the request, except for the section that says otherwise.
  */
 #include "broker/access/access.h"
+#include "broker/access/audit.h"
 #include "broker/api/api.h"
-#include "broker/api/audit.h"
 #include "broker/api/group/group_request.h"
 #include "broker/coordinator/share_host.h"
 #include "broker/coordinator/share_offset_calls.h"

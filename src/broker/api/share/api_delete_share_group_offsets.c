@@ -6,8 +6,8 @@
  * Locality: the shard of the request; perform and deleted on the coordinator's.
  */
 #include "broker/access/access.h"
+#include "broker/access/audit.h"
 #include "broker/api/api.h"
-#include "broker/api/audit.h"
 #include "broker/api/group/group_request.h"
 #include "broker/coordinator/share_host.h"
 #include "consumer/share/share.h"

@@ -12,8 +12,8 @@
  * Locality: shard 0.
  */
 #include "broker/access/access.h"
+#include "broker/access/audit.h"
 #include "broker/api/api.h"
-#include "broker/api/audit.h"
 #include "broker/api/topic/config_resource.h"
 #include "broker/api/topic/delay_access.h"
 #include "broker/config/config_table.h"

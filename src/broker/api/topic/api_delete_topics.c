@@ -9,8 +9,8 @@
  * Locality: shard 0.
  */
 #include "broker/access/access.h"
+#include "broker/access/audit.h"
 #include "broker/api/api.h"
-#include "broker/api/audit.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/metadata_write.h"
 #include "broker/route/topic_place.h"

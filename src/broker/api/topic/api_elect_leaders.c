@@ -11,8 +11,8 @@
  */
 #include "base/map.h"
 #include "broker/access/access.h"
+#include "broker/access/audit.h"
 #include "broker/api/api.h"
-#include "broker/api/audit.h"
 #include "broker/controller/controller.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/reconcile/leader_transfer.h"

@@ -10,7 +10,7 @@
 
 #include "base/assert.h"
 #include "broker/access/access.h"
-#include "broker/api/audit.h"
+#include "broker/access/audit.h"
 #include "broker/controller/controller.h"
 #include "broker/state/broker_shard.h"
 

@@ -9,8 +9,8 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/topic_creation.h"
 #include "broker/coordinator/txn_coordinator.h"
+#include "broker/remote/topic_creation.h"
 #include "broker/route/topic_place.h"
 #include "wire/add_offsets_to_txn.h"
 

@@ -10,9 +10,9 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/coordinator/coordinator_kind.h"
 #include "broker/coordinator/txn_coordinator.h"
 #include "broker/fault/request_faults.h"
+#include "broker/route/coordinator_kind.h"
 #include "broker/route/topic_place.h"
 #include "wire/add_partitions_to_txn.h"
 

@@ -10,8 +10,8 @@
  */
 #include "broker/access/access.h"
 #include "broker/api/api.h"
-#include "broker/api/txn/producer_ids.h"
 #include "broker/coordinator/txn_coordinator.h"
+#include "broker/remote/producer_ids.h"
 #include "wire/init_producer_id.h"
 
 #define FENCED_MIN_VERSION 4

@@ -9,8 +9,8 @@
  * Locality: the shard of the request.
  */
 #include "broker/access/access.h"
+#include "broker/access/audit.h"
 #include "broker/api/api.h"
-#include "broker/api/audit.h"
 #include "broker/partition/partition_markers.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"

@@ -11,5 +11,4 @@ broker_sources += files(
   'api_tell_transactions.c',
   'api_txn_offset_commit.c',
   'api_write_txn_markers.c',
-  'producer_ids.c',
 )

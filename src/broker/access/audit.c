@@ -2,7 +2,7 @@
  *
  * audit.c -- see audit.h.
  */
-#include "broker/api/audit.h"
+#include "broker/access/audit.h"
 
 #include "base/trace.h"
 #include "broker/connection/client.h"

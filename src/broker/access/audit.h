@@ -6,8 +6,8 @@
  *
  * Locality: the shard of the request.
  */
-#ifndef BROKER_API_AUDIT_H
-#define BROKER_API_AUDIT_H
+#ifndef BROKER_ACCESS_AUDIT_H
+#define BROKER_ACCESS_AUDIT_H
 
 struct request;
 

@@ -2,19 +2,13 @@
  *
  * coordinator_kind.c -- see coordinator_kind.h.
  */
-#include "broker/coordinator/coordinator_kind.h"
+#include "broker/route/coordinator_kind.h"
 
 #include "broker/connection/request.h"
-#include "broker/coordinator/state_machine.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/replication_factor.h"
 
 #include <string.h>
-
-#define INTERNAL_TOPIC(id, name, type, level, machine, ...)                                        \
-    extern const struct state_machine machine;
-#include "cluster/internal_topic_table.h"
-#undef INTERNAL_TOPIC
 
 #define CONFIG_FIELD(field) offsetof(struct broker_config, field)
 #define CONFIG(key, text)                                                                          \
@@ -31,8 +25,7 @@
     }
 
 const struct coordinator_kind coordinator_kinds[] = {
-#define INTERNAL_TOPIC(id, name, type, level, its_machine, ...)                                    \
-    {.machine = &(its_machine), __VA_ARGS__},
+#define INTERNAL_TOPIC(id, name, type, level, machine, ...) {__VA_ARGS__},
 #include "cluster/internal_topic_table.h"
 #undef INTERNAL_TOPIC
 };

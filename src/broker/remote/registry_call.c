@@ -2,12 +2,12 @@
  *
  * registry_call.c -- see registry_call.h.
  */
-#include "broker/coordinator/registry_call.h"
+#include "broker/remote/registry_call.h"
 
 #include "base/memory.h"
 #include "broker/call/peer_call.h"
 #include "broker/controller/forward.h"
-#include "broker/coordinator/coordinator_kind.h"
+#include "broker/route/coordinator_kind.h"
 #include "broker/route/shard_call.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"

@@ -5,8 +5,8 @@
  *
  * Locality: the shard of the request.
  */
-#ifndef BROKER_API_TOPIC_CREATION_H
-#define BROKER_API_TOPIC_CREATION_H
+#ifndef BROKER_REMOTE_TOPIC_CREATION_H
+#define BROKER_REMOTE_TOPIC_CREATION_H
 
 #include "base/arena.h"
 #include "broker/route/delayed_operation.h"

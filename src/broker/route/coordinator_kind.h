@@ -5,8 +5,8 @@
  *
  * Locality: any shard, whose copy of the metadata is read.
  */
-#ifndef BROKER_COORDINATOR_COORDINATOR_KIND_H
-#define BROKER_COORDINATOR_COORDINATOR_KIND_H
+#ifndef BROKER_ROUTE_COORDINATOR_KIND_H
+#define BROKER_ROUTE_COORDINATOR_KIND_H
 
 #include "broker/access/access.h"
 #include "cluster/internal_topic.h"
@@ -16,10 +16,8 @@
 struct broker_shard;
 struct cluster_topic;
 struct request;
-struct state_machine;
 
 struct coordinator_kind {
-    const struct state_machine *machine;
     size_t partitions; /* place of a uint32_t in struct broker_config, as is replicas */
     size_t replicas;
     bool has_one_partition;                                       /* in place of partitions */

@@ -5,13 +5,20 @@
  * Each shard takes ids from a block that the controller has committed for it.  Requests that find
  * the block empty wait for the next one.  A stopped broker does not use the rest of its block.
  *
- * Locality: the shard of the request.
+ * Locality: any shard.
  */
-#ifndef BROKER_API_TXN_PRODUCER_IDS_H
-#define BROKER_API_TXN_PRODUCER_IDS_H
+#ifndef BROKER_REMOTE_PRODUCER_IDS_H
+#define BROKER_REMOTE_PRODUCER_IDS_H
 
-#include "broker/state/broker_hooks.h"
+#include "base/list.h"
 #include "broker/state/shard_service.h"
+
+/* Embedded in its owner, which may end the wait by removing the node from its list. */
+struct producer_id_wait {
+    struct list_node node;
+    /* Called once, perhaps at once.  producer_id -1: the controller has not answered. */
+    void (*done)(struct producer_id_wait *wait, int64_t producer_id);
+};
 
 extern const struct shard_service producer_id_service;
 

@@ -2,7 +2,7 @@
  *
  * producer_ids.c -- see producer_ids.h.
  */
-#include "broker/api/txn/producer_ids.h"
+#include "broker/remote/producer_ids.h"
 
 #include "broker/controller/forward.h"
 #include "broker/state/broker_shard.h"

@@ -7,16 +7,16 @@
  *
  * Locality: the shard of the request.
  */
-#include "broker/api/topic_creation.h"
+#include "broker/remote/topic_creation.h"
 
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
-#include "broker/api/audit.h"
+#include "broker/access/audit.h"
 #include "broker/connection/request.h"
 #include "broker/controller/forward.h"
-#include "broker/coordinator/coordinator_kind.h"
 #include "broker/peer/live_brokers.h"
+#include "broker/route/coordinator_kind.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "wire/create_topics.h"

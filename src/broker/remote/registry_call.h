@@ -5,8 +5,8 @@
  *
  * Locality: any shard.  The call travels by way of shard 0 (call/peer_call.h).
  */
-#ifndef BROKER_COORDINATOR_REGISTRY_CALL_H
-#define BROKER_COORDINATOR_REGISTRY_CALL_H
+#ifndef BROKER_REMOTE_REGISTRY_CALL_H
+#define BROKER_REMOTE_REGISTRY_CALL_H
 
 #include "registry/registry.h"
 
