@@ -212,7 +212,7 @@ class WordCount:
 
 
 def test_the_tests_run_every_command_of_the_page():
-    assert list(commands()) == [*STEPS, STANDBY]
+    assert list(commands()) == ["Try it", *STEPS, STANDBY]
 
 
 def test_a_streams_application_moves_with_nothing_skipped_and_nothing_counted_twice(move):
