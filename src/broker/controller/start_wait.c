@@ -17,7 +17,7 @@
 
 struct start_wait {
     struct delayed_operation condition;
-    size_t topic_position; /* the topics before it have had their leaders */
+    size_t topic_position; /* of the first topic whose elections may still run */
     uint32_t awaited_partition;
 };
 
@@ -39,7 +39,7 @@ static bool knows_leaders(struct start_wait *wait)
     const struct cluster_topic *topic = NULL;
     size_t position = wait->topic_position;
     while ((topic = cluster_topic_next(wait->condition.shard->metadata, &position)) != NULL) {
-        if (!topic_place_has_leaders(wait->condition.shard, topic, &wait->awaited_partition)) {
+        if (topic_place_expects_leaders(wait->condition.shard, topic, &wait->awaited_partition)) {
             return false;
         }
         wait->topic_position = position;

@@ -28,7 +28,7 @@
 #define INTERNAL_ARENA_BYTES 65536
 #define LOG_PAUSE_NS 60000000000ull
 
-/* ---- Waiting until they are here ---- */
+/* ---- Waiting until this broker knows the topics and their leaders ---- */
 
 static bool are_here(struct delayed_operation *condition)
 {
@@ -40,7 +40,7 @@ static bool are_here(struct delayed_operation *condition)
             topic_place_by_name(creation->shard, creation->names[place], &error);
         if (creation->errors[place] == WIRE_ERROR_NONE &&
             (topic == NULL ||
-             !topic_place_has_leaders(creation->shard, topic, &creation->awaited_partition))) {
+             topic_place_expects_leaders(creation->shard, topic, &creation->awaited_partition))) {
             creation->awaited_topic = place;
             return false;
         }
@@ -146,6 +146,15 @@ static void shape(const struct topic_creation *creation, struct wire_string name
     }
 }
 
+/* Returns false when a wait for the controller leader would be in vain.  The client of an isolated
+ * broker should ask another one soon. */
+static bool may_reach_controller(const struct broker_shard *shard)
+{
+    return !broker_is_isolated(shard) &&
+           (topic_place_leader(shard, CLUSTER_CONTROLLER_GROUP_ID).id >= 0 ||
+            topic_place_expects_leader(shard, CLUSTER_CONTROLLER_GROUP_ID));
+}
+
 void topic_creation_start(struct topic_creation *creation)
 {
     require(creation->count > 0);
@@ -156,8 +165,7 @@ void topic_creation_start(struct topic_creation *creation)
     request.timeout_ms = WAIT_MS;
     request.topics =
         arena_allocate_array(creation->arena, (size_t)creation->count, sizeof(*request.topics));
-    /* The client of an isolated broker should ask another one soon. */
-    if (request.topics == NULL || broker_is_isolated(creation->shard)) {
+    if (request.topics == NULL || !may_reach_controller(creation->shard)) {
         for (int32_t i = 0; i < creation->count; i++) {
             creation->errors[i] = WIRE_ERROR_LEADER_NOT_AVAILABLE;
         }

@@ -6,6 +6,9 @@
  * and needs no timer except for the deadline.  A closing shard waits until the end of the turn at
  * most.
  *
+ * Responses leave in the order of their requests, so a waiting request holds up its connection.
+ * Wait only for a state that passes: a deadline alone is not enough, because clients ask again.
+ *
  * Locality: the shard that is passed.
  */
 #ifndef BROKER_ROUTE_DELAYED_OPERATION_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * leader_table.c -- see leader_table.h; leader_feed.c publishes the changes.
+ * leader_table.c -- a map from Raft groups to their known leaders.  leader_feed.c fills it.
  */
 #include "broker/route/leader_table.h"
 
@@ -17,9 +17,11 @@ struct leader_table {
 
 struct leader_entry {
     uint64_t raft_group_id;
-    uint64_t term;   /* the newest term that had a leader */
-    uint32_t leader; /* 0: a replica here has lost it, or it has denied leading */
-    uint32_t last;   /* the leader of that term */
+    uint64_t term;            /* the newest term that had a leader */
+    uint32_t leader;          /* 0: a replica here has lost contact with it, or it leads no more */
+    uint32_t last;            /* the leader of that term */
+    bool is_known;            /* false: the entry exists only for missed_since_ns */
+    uint64_t missed_since_ns; /* 0: no request has missed the leader */
     uint32_t in_sync_count;
     uint32_t *in_sync; /* broker ids; NULL: not announced */
 };
@@ -56,7 +58,7 @@ bool leader_table_get(const struct leader_table *table, uint64_t raft_group_id, 
     const struct leader_entry *entry = map_get(&table->groups, raft_group_id);
     *leader = entry != NULL ? entry->leader : 0;
     *term = entry != NULL ? entry->term : 0;
-    return entry != NULL;
+    return entry != NULL && entry->is_known;
 }
 
 uint32_t leader_table_last(const struct leader_table *table, uint64_t raft_group_id, uint64_t *term)
@@ -66,24 +68,43 @@ uint32_t leader_table_last(const struct leader_table *table, uint64_t raft_group
     return entry != NULL ? entry->last : 0;
 }
 
-bool leader_table_put(struct leader_table *table, uint64_t raft_group_id, uint32_t leader,
-                      uint64_t term)
+static struct leader_entry *find_or_make(struct leader_table *table, uint64_t raft_group_id)
 {
     require(raft_group_id != 0);
     struct leader_entry *entry = map_get(&table->groups, raft_group_id);
-    bool is_new = entry == NULL;
-    if (is_new) {
+    if (entry == NULL) {
         entry = memory_allocate_zeroed(sizeof *entry);
         entry->raft_group_id = raft_group_id;
         map_put(&table->groups, raft_group_id, entry);
-    } else if (term < entry->term) {
+    }
+    return entry;
+}
+
+uint64_t leader_table_missed_since_ns(struct leader_table *table, uint64_t raft_group_id,
+                                      uint64_t now_ns)
+{
+    struct leader_entry *entry = find_or_make(table, raft_group_id);
+    if (entry->missed_since_ns == 0) {
+        entry->missed_since_ns = now_ns;
+    }
+    return entry->missed_since_ns;
+}
+
+bool leader_table_put(struct leader_table *table, uint64_t raft_group_id, uint32_t leader,
+                      uint64_t term)
+{
+    struct leader_entry *entry = find_or_make(table, raft_group_id);
+    if (term < entry->term) {
         return false;
     }
     /* Within a term the leader does not change, but a replica may lose the connection to it and
      * find it again. */
-    is_new = is_new || leader != entry->leader || (leader != 0 && term != entry->term);
+    bool is_new =
+        !entry->is_known || leader != entry->leader || (leader != 0 && term != entry->term);
+    entry->is_known = true;
     entry->leader = leader;
     if (leader != 0) {
+        entry->missed_since_ns = 0;
         entry->last = leader;
         entry->term = term;
     } else if (entry->term == 0 && term > 0) {

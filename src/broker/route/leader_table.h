@@ -53,6 +53,10 @@ bool leader_table_put_in_sync(struct leader_table *table, uint64_t raft_group_id
 /* Returns the replicas in sync; count 0: no leader has announced them yet. */
 struct leader_in_sync leader_table_in_sync(const struct leader_table *table,
                                            uint64_t raft_group_id);
+/* Returns the time of the first of these calls since the table last took a leader of the group.  So
+ * a caller that finds no leader learns for how long callers have found none. */
+uint64_t leader_table_missed_since_ns(struct leader_table *table, uint64_t raft_group_id,
+                                      uint64_t now_ns);
 void leader_table_remove(struct leader_table *table, uint64_t raft_group_id);
 /* Removes the partitions of all deleted topics, after a snapshot of the metadata. */
 void leader_table_remove_deleted(struct leader_table *table,

@@ -14,6 +14,9 @@
 #include "broker/route/scatter.h"
 #include "broker/state/broker_shard.h"
 
+/* Outlasts an election with a split vote, and the start of a new topic on a busy broker. */
+#define ELECTION_NS 5000000000ull
+
 /* A controller leader has all metadata, even before its own broker has registered. */
 static bool knows_all_topics(const struct broker_shard *shard)
 {
@@ -111,16 +114,40 @@ struct topic_place_leader topic_place_leader(const struct broker_shard *shard,
     return (struct topic_place_leader){is_reachable ? (int32_t)leader : -1, (int32_t)term};
 }
 
-bool topic_place_has_leaders(const struct broker_shard *shard, const struct cluster_topic *topic,
-                             uint32_t *awaited)
+/* Returns false for a partition that cannot elect a leader, because too many brokers are down. */
+static bool may_elect(const struct broker_shard *shard, uint64_t raft_group_id)
+{
+    const struct cluster_topic *topic = NULL;
+    uint32_t number = 0;
+    if (!cluster_group_find(shard->metadata, raft_group_id, &topic, &number)) {
+        return raft_group_id == CLUSTER_CONTROLLER_GROUP_ID;
+    }
+    const struct cluster_partition *partition = &topic->partitions[number];
+    uint32_t running = 0;
+    for (uint32_t i = 0; i < partition->replica_count; i++) {
+        running += broker_is_running(shard, partition->replicas[i]);
+    }
+    return 2 * running > cluster_partition_replication_factor(partition);
+}
+
+bool topic_place_expects_leader(const struct broker_shard *shard, uint64_t raft_group_id)
+{
+    uint64_t now_ns = io_now_ns(shard->loop);
+    return topic_place_leader(shard, raft_group_id).id < 0 && may_elect(shard, raft_group_id) &&
+           now_ns - leader_table_missed_since_ns(shard->leaders, raft_group_id, now_ns) <
+               ELECTION_NS;
+}
+
+bool topic_place_expects_leaders(const struct broker_shard *shard,
+                                 const struct cluster_topic *topic, uint32_t *awaited)
 {
     require(topic != NULL);
     for (uint32_t i = 0; i < topic->partition_count; i++) {
         uint32_t number = (*awaited + i) % topic->partition_count;
-        if (topic_place_leader(shard, topic->partitions[number].raft_group_id).id < 0) {
+        if (topic_place_expects_leader(shard, topic->partitions[number].raft_group_id)) {
             *awaited = number;
-            return false;
+            return true;
         }
     }
-    return true;
+    return false;
 }

@@ -48,10 +48,14 @@ struct topic_place_leader {
 /* Returns the leader of a partition if it is a registered broker, else id -1. */
 struct topic_place_leader topic_place_leader(const struct broker_shard *shard,
                                              uint64_t raft_group_id);
-/* Returns true when every partition has a leader that can be reached.  The search goes round from
- * *awaited on, and leaves the first partition without a leader there.  So a caller that asks in
- * every turn pays one look-up while that partition waits. */
-bool topic_place_has_leaders(const struct broker_shard *shard, const struct cluster_topic *topic,
-                             uint32_t *awaited);
+/* Returns true when the group has no leader, but may get one at any moment: most of its replicas
+ * run, and the leader has been missing for a few seconds at most.  A response may wait for a leader
+ * only while this holds, because all later responses on its connection wait with it. */
+bool topic_place_expects_leader(const struct broker_shard *shard, uint64_t raft_group_id);
+/* Returns true when the above holds for a partition of the topic.  The search begins at partition
+ * *awaited, and stores the partition that it finds there.  So a caller that asks in every turn
+ * looks at one partition each time. */
+bool topic_place_expects_leaders(const struct broker_shard *shard,
+                                 const struct cluster_topic *topic, uint32_t *awaited);
 
 #endif

@@ -1,9 +1,16 @@
-"""Every broker reports a partition without a leader, also while its last leader runs."""
+"""Every broker reports a partition without a leader, also while its last leader runs, and makes no client wait for it."""
+import itertools
 import shutil
 import subprocess
+import time
 
 from cluster import BUILD, wait_for
+from disk import Disk
+from messages import Client
 from operating import create_on, write
+from transactional import first_error
+
+LEADER_NOT_AVAILABLE, COORDINATOR_NOT_AVAILABLE, PREFERRED_LEADER_NOT_AVAILABLE = 5, 15, 80
 
 
 def wait_for_leaderless(cluster, count):
@@ -72,3 +79,64 @@ def test_the_only_replica_returns_from_a_copy_with_a_lower_term(make_cluster, tm
     third.start()
     cluster.wait_until_ready()
     wait_for_leaderless(cluster, 0)
+
+
+def wait_for_prompt(client, error, delay_seconds, name, version, **fields):
+    """Waits for one response with the error that comes sooner than the delay, which a waiting broker would add to every one."""
+    def is_prompt():
+        begun = time.monotonic()
+        return first_error(client.ask(name, version, **fields)) == error and time.monotonic() - begun < delay_seconds
+    wait_for(is_prompt, f"a response to {name} without a delay")
+
+
+def test_no_response_waits_for_a_partition_without_a_majority(make_cluster):
+    cluster = make_cluster(tls=False, offsets_topic_partitions=1).start()
+    create_on(cluster, "single", [3])
+    create_on(cluster, "pair", [1, 3])
+    cluster.brokers[3].kill()
+    wait_for_leaderless(cluster, 2)
+    client = Client(cluster.brokers[1].kafka_port)
+    wait_for_prompt(client, LEADER_NOT_AVAILABLE, 0.3, "metadata", 9, topics=[{"name": "single"}])
+    wait_for_prompt(client, PREFERRED_LEADER_NOT_AVAILABLE, 3, "elect_leaders", 2, timeout_ms=3000,
+                    topic_partitions=[{"topic": "pair", "partitions": [0]}])
+    cluster.brokers[1].stop()
+    cluster.brokers[1].start()  # and never hears of a leader, as for a new topic
+    wait_for(cluster.brokers[1].is_ready, "the restart")
+    wait_for_prompt(Client(cluster.brokers[1].kafka_port), LEADER_NOT_AVAILABLE, 0.3, "metadata", 9, topics=[{"name": "single"}])
+
+
+def test_no_response_waits_for_a_lost_replica_of_a_running_broker(make_cluster):
+    cluster = make_cluster(tls=False).start()
+    create_on(cluster, "single", [3])
+    write(cluster, "single")
+    cluster.brokers[3].replace_disk()
+    cluster.wait_until_ready()
+    wait_for_prompt(Client(cluster.brokers[1].kafka_port), LEADER_NOT_AVAILABLE, 0.3, "metadata", 9, topics=[{"name": "single"}])
+
+
+def test_no_response_waits_for_a_coordinator_or_controller_without_a_majority(make_cluster):
+    cluster = make_cluster(tls=False, auto_create_topics="true", offsets_topic_partitions=1).start()
+    client = Client(cluster.brokers[1].kafka_port)
+    wait_for(lambda: client.ask("find_coordinator", 1, key="readers")["error_code"] == 0, "a coordinator")
+    cluster.brokers[2].kill()
+    cluster.brokers[3].kill()
+    wait_for_prompt(client, COORDINATOR_NOT_AVAILABLE, 0.5, "find_coordinator", 1, key="readers")
+    wait_for_prompt(client, LEADER_NOT_AVAILABLE, 1, "metadata", 9, topics=[{"name": "new"}], allow_auto_topic_creation=True)
+
+
+def test_no_change_waits_for_a_broker_whose_disk_hangs(make_cluster):
+    cluster = make_cluster(tls=False)
+    disks = {broker: Disk(broker) for broker in cluster.brokers.values()}
+    cluster.start().create_topic("work")
+    controller = cluster.controller()
+    hung = next(broker for broker in disks if broker is not controller)
+    disks[hung].obey("delay sync 600000")
+    client, values = Client(controller.kafka_port), itertools.count(10 ** 9)
+
+    def is_prompt():
+        begun = time.monotonic()
+        answer = client.ask("incremental_alter_configs", 1, resources=[
+            {"resource_type": 2, "resource_name": "work", "configs": [{"name": "retention.ms", "value": str(next(values))}]}])
+        return first_error(answer) == 0 and time.monotonic() - begun < 2
+    wait_for(is_prompt, "a change without the delay of two seconds")
+    hung.kill()

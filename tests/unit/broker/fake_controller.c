@@ -150,6 +150,14 @@ uint32_t leader_table_last(const struct leader_table *table, uint64_t raft_group
     return leader;
 }
 
+uint64_t leader_table_missed_since_ns(struct leader_table *table, uint64_t raft_group_id,
+                                      uint64_t now_ns)
+{
+    (void)table;
+    (void)raft_group_id;
+    return now_ns;
+}
+
 bool broker_is_running(const struct broker_shard *shard, uint32_t broker_id)
 {
     return broker_is_live(shard, broker_id);

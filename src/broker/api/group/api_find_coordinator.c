@@ -25,7 +25,8 @@
 /* From this version on a request may have several keys, in another form. */
 #define BATCH_MIN_VERSION 4
 #define KEY_TYPE_SHARE 2
-/* Delays a response while a coordinator changes.  Some clients end a transaction at any error. */
+/* Delays a response while a coordinator is elected.  Some clients end a transaction at any error.
+ */
 #define LEADER_WAIT_NS 500000000ull
 
 typedef struct find_coordinator_response_coordinator found_coordinator;
@@ -40,7 +41,7 @@ struct find_work {
     struct wire_string topic_name;
     enum wire_error topic_error;
     struct delayed_operation leaders;
-    int32_t awaited_key; /* the keys before it have had their coordinators */
+    int32_t awaited_key; /* position of the first key whose election may still run */
 };
 
 /* ---- One key ---- */
@@ -145,15 +146,15 @@ static void respond(struct find_work *work)
     find_coordinator_respond(request, &response);
 }
 
-/* ---- An election on the way ---- */
+/* ---- Waiting for an election ---- */
 
-static bool have_leaders(struct delayed_operation *condition)
+static bool are_elections_over(struct delayed_operation *condition)
 {
     struct find_work *work = container_of(condition, struct find_work, leaders);
     for (; work->awaited_key < work->key_count; work->awaited_key++) {
         uint64_t raft_group = internal_topic_raft_group(
             work->request->shard->metadata, work->topic->id, work->keys[work->awaited_key]);
-        if (raft_group != 0 && topic_place_leader(work->request->shard, raft_group).id < 0) {
+        if (raft_group != 0 && topic_place_expects_leader(work->request->shard, raft_group)) {
             return false;
         }
     }
@@ -169,7 +170,7 @@ static void waited_for_leaders(struct delayed_operation *condition, bool in_time
 static void wait_for_leaders(struct find_work *work)
 {
     struct broker_shard *shard = work->request->shard;
-    work->leaders.holds = have_leaders;
+    work->leaders.holds = are_elections_over;
     work->leaders.done = waited_for_leaders;
     delayed_operation_start(shard, &work->leaders, io_now_ns(shard->loop) + LEADER_WAIT_NS);
 }
@@ -229,7 +230,7 @@ void api_find_coordinator(struct request *request, struct find_coordinator_reque
     if (is_served && topic_is_missing(request->shard, work->topic->name) &&
         may_see_a_key(work, coordinator_kinds[work->topic->id].key_target)) {
         create_topic(work);
-    } else if (is_served && !have_leaders(&work->leaders)) {
+    } else if (is_served && !are_elections_over(&work->leaders)) {
         wait_for_leaders(work);
     } else {
         respond(work);

@@ -119,6 +119,11 @@ static bool request_transfer(struct broker_shard *shard, const struct election *
         return false;
     }
     struct topic_place_leader leader = topic_place_leader(shard, election->raft_group_id);
+    if (leader.id < 0 && !topic_place_expects_leader(shard, election->raft_group_id)) {
+        decide(election->result, WIRE_ERROR_PREFERRED_LEADER_NOT_AVAILABLE,
+               "The partition cannot elect a leader: see flotilla cluster health.");
+        return false;
+    }
     if (!election->is_duplicate && leader.id > 0 && leader.id != (int32_t)election->preferred) {
         leader_transfer_request(shard, election->raft_group_id, (uint32_t)leader.id,
                                 election->preferred);

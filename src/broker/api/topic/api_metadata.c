@@ -29,8 +29,8 @@
 #include "broker/fault/request_faults.h"
 #include "broker/peer/live_brokers.h"
 
-/* Delays a response while a requested partition has no leader.  An election ends within this time,
- * and a client that learns of no leader waits much longer before it asks again. */
+/* Delays a response while a requested partition elects its leader.  Most elections end within this
+ * time, and a client that learns of no leader waits much longer before it asks again. */
 #define LEADER_WAIT_MS 300
 /* Delays a response while a partition has never had a leader, because its topic is new.  A busy
  * broker may need longer to start it, and clients that have just created a topic take a missing
@@ -269,16 +269,16 @@ static void respond(struct metadata_work *work)
     }
 }
 
-/* ---- An election on the way ---- */
+/* ---- Waiting for an election ---- */
 
-static bool have_leaders(struct delayed_operation *condition)
+static bool are_elections_over(struct delayed_operation *condition)
 {
     struct metadata_work *work = container_of(condition, struct metadata_work, leaders);
     for (int32_t i = 0; i < work->body->topics_count; i++) {
         int32_t place = (work->awaited_topic + i) % work->body->topics_count;
         const struct cluster_topic *topic = find_requested(work, place);
         if (topic != NULL &&
-            !topic_place_has_leaders(work->request->shard, topic, &work->awaited_partition)) {
+            topic_place_expects_leaders(work->request->shard, topic, &work->awaited_partition)) {
             work->awaited_topic = place;
             return false;
         }
@@ -286,14 +286,17 @@ static bool have_leaders(struct delayed_operation *condition)
     return true;
 }
 
-static bool has_been_led(const struct broker_shard *shard, const struct cluster_topic *topic)
+static bool expects_first_leader(const struct broker_shard *shard,
+                                 const struct cluster_topic *topic)
 {
     for (uint32_t i = 0; i < topic->partition_count; i++) {
-        if (topic_place_leader(shard, topic->partitions[i].raft_group_id).epoch <= 0) {
-            return false;
+        uint64_t raft_group_id = topic->partitions[i].raft_group_id;
+        if (topic_place_leader(shard, raft_group_id).epoch <= 0 &&
+            topic_place_expects_leader(shard, raft_group_id)) {
+            return true;
         }
     }
-    return true;
+    return false;
 }
 
 static uint64_t leader_wait_ms(const struct metadata_work *work)
@@ -304,7 +307,7 @@ static uint64_t leader_wait_ms(const struct metadata_work *work)
     }
     for (int32_t i = 0; i < work->body->topics_count; i++) {
         const struct cluster_topic *topic = find_requested(work, i);
-        if (topic != NULL && !has_been_led(work->request->shard, topic)) {
+        if (topic != NULL && expects_first_leader(work->request->shard, topic)) {
             return FIRST_LEADER_WAIT_MS;
         }
     }
@@ -320,31 +323,35 @@ static void waited_for_leaders(struct delayed_operation *condition, bool in_time
 static void wait_for_leaders(struct metadata_work *work)
 {
     struct broker_shard *shard = work->request->shard;
-    if (have_leaders(&work->leaders)) {
+    if (are_elections_over(&work->leaders)) {
         respond(work);
         return;
     }
-    work->leaders.holds = have_leaders;
+    work->leaders.holds = are_elections_over;
     work->leaders.done = waited_for_leaders;
     delayed_operation_start(shard, &work->leaders,
                             io_now_ns(shard->loop) + leader_wait_ms(work) * 1000000ull);
 }
 
-/* ---- A death on the way ---- */
+/* ---- Waiting for news of a dead leader ---- */
 
-static bool names_another_leader(const struct metadata_work *work)
+/* Returns true when the response would name another broker as a leader, and would satisfy the
+ * client.  A client that finds a partition without a leader asks again soon in any case. */
+static bool needs_death_notice(const struct metadata_work *work)
 {
     const struct broker_shard *shard = work->request->shard;
+    bool names_another = false;
     for (int32_t i = 0; i < work->body->topics_count; i++) {
         const struct cluster_topic *topic = find_requested(work, i);
         for (uint32_t j = 0; topic != NULL && j < topic->partition_count; j++) {
             int32_t leader = topic_place_leader(shard, topic->partitions[j].raft_group_id).id;
-            if (leader >= 0 && leader != (int32_t)shard->broker_id) {
-                return true;
+            if (leader < 0) {
+                return false;
             }
+            names_another = names_another || leader != (int32_t)shard->broker_id;
         }
     }
-    return false;
+    return names_another;
 }
 
 /* Always false: only the passing of time shows that a leader has not died. */
@@ -367,7 +374,7 @@ static void respond_with_leaders(struct metadata_work *work)
         respond(work);
         return;
     }
-    if (!names_another_leader(work)) {
+    if (!needs_death_notice(work)) {
         wait_for_leaders(work);
         return;
     }
@@ -377,7 +384,7 @@ static void respond_with_leaders(struct metadata_work *work)
                             io_now_ns(shard->loop) + DEATH_NOTICE_MS * 1000000ull);
 }
 
-/* ---- Creation on the way ---- */
+/* ---- Creating missing topics ---- */
 
 static void metadata_created(struct topic_creation *creation)
 {
