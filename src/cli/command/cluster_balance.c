@@ -3,28 +3,23 @@
  * cluster_balance.c -- flotilla cluster balance: prints the controller's plan of moves, or has it
  * applied and shows the progress.
  */
-#include "balance/order.h"
+#include "cli/command/cluster_balance.h"
+
 #include "base/units.h"
 #include "cli/client/controller_call.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/table.h"
-#include "wire/balance_cluster.h"
 
 #include <stdio.h>
 
 #define POLL_MS 500
 #define POLLS_A_LINE 20 /* where no terminal shows the progress */
 
-struct exchange {
-    struct balance_cluster_request request;
-    struct balance_cluster_response response;
-};
-
 static int send_request(struct admin_client *admin, void *context)
 {
-    struct exchange *exchange = context;
+    struct balance_exchange *exchange = context;
     if (ADMIN_CALL_ANY(admin, balance_cluster, &exchange->request, &exchange->response)) {
         return controller_call_check("the balance", exchange->response.error_code,
                                      exchange->response.error_message);
@@ -35,8 +30,8 @@ static int send_request(struct admin_client *admin, void *context)
                : admin_report(admin);
 }
 
-static int ask(const struct tool_options *options, struct exchange *exchange,
-               enum balance_action action)
+int cluster_balance_ask(const struct tool_options *options, struct balance_exchange *exchange,
+                        enum balance_action action)
 {
     exchange->request.action = (int8_t)action;
     return controller_call(options->admin, send_request, exchange);
@@ -96,27 +91,8 @@ static void print_plan(const struct balance_cluster_response *plan, const json_t
     fflush(stdout);
 }
 
-/* A new controller leader knows of no order, and gets it again. */
-static int follow(const struct tool_options *options, struct exchange *exchange)
+int cluster_balance_judge(const struct balance_cluster_response *news)
 {
-    const struct balance_cluster_response *news = &exchange->response;
-    int status = TOOL_DONE;
-    for (uint32_t polls = 1;
-         status == TOOL_DONE && news->state < BALANCE_DONE && progress_pause(POLL_MS); polls++) {
-        char line[128];
-        snprintf(line, sizeof line, "partitions moving %d, waiting %d with %s", news->running_count,
-                 news->move_count, units_size(news->bytes).text);
-        progress_show("%s", line);
-        if (!tool_shows_progress(options) && polls % POLLS_A_LINE == 0) {
-            fprintf(stderr, "%s\n", line);
-        }
-        status = ask(options, exchange,
-                     news->state == BALANCE_NO_ORDER ? BALANCE_APPLY : BALANCE_TELL_PROGRESS);
-    }
-    progress_end();
-    if (status != TOOL_DONE) {
-        return status;
-    }
     if (news->state != BALANCE_DONE) {
         return tool_fail(news->state == BALANCE_CANCELLED
                              ? "the balance was cancelled"
@@ -137,9 +113,31 @@ static int follow(const struct tool_options *options, struct exchange *exchange)
                            news->awaited_broker);
 }
 
+/* Waits for the end of the moves.  Repeats the order when a new controller leader knows of none. */
+static int follow(const struct tool_options *options, struct balance_exchange *exchange)
+{
+    const struct balance_cluster_response *news = &exchange->response;
+    int status = TOOL_DONE;
+    for (uint32_t polls = 1;
+         status == TOOL_DONE && news->state < BALANCE_DONE && progress_pause(POLL_MS); polls++) {
+        char line[128];
+        snprintf(line, sizeof line, "partitions moving %d, waiting %d with %s", news->running_count,
+                 news->move_count, units_size(news->bytes).text);
+        progress_show("%s", line);
+        if (!tool_shows_progress(options) && polls % POLLS_A_LINE == 0) {
+            fprintf(stderr, "%s\n", line);
+        }
+        status = cluster_balance_ask(options, exchange,
+                                     news->state == BALANCE_NO_ORDER ? BALANCE_APPLY
+                                                                     : BALANCE_TELL_PROGRESS);
+    }
+    progress_end();
+    return status == TOOL_DONE ? cluster_balance_judge(news) : status;
+}
+
 static int run_cluster_balance(const struct tool_options *options)
 {
-    struct exchange exchange = {
+    struct balance_exchange exchange = {
         .request = {.includes_explicit = tool_has_flag(options, "--include-explicit"),
                     .repairs_only = tool_has_flag(options, "--repair-only")}};
     bool applies = tool_has_flag(options, "--apply");
@@ -147,10 +145,10 @@ static int run_cluster_balance(const struct tool_options *options)
     if (applies && cancels) {
         return tool_usage("--apply and --cancel exclude each other");
     }
-    int status = ask(options, &exchange,
-                     cancels   ? BALANCE_CANCEL
-                     : applies ? BALANCE_APPLY
-                               : BALANCE_PLAN);
+    int status = cluster_balance_ask(options, &exchange,
+                                     cancels   ? BALANCE_CANCEL
+                                     : applies ? BALANCE_APPLY
+                                               : BALANCE_PLAN);
     if (status != TOOL_DONE) {
         return status;
     }

@@ -116,8 +116,8 @@ static struct planned_broker *weigh_brokers(struct admin_client *admin)
     struct planned_broker *brokers =
         admin_allocate(admin, (size_t)admin->broker_count, sizeof *brokers);
     for (int32_t i = 0; i < admin->broker_count; i++) {
-        brokers[i] = (struct planned_broker){
-            .id = admin->brokers[i].id, .takes_part = true, .rack = admin->brokers[i].rack};
+        brokers[i] =
+            (struct planned_broker){.id = admin->brokers[i].id, .rack = admin->brokers[i].rack};
     }
     for (int32_t i = 0; i < admin->partition_count; i++) {
         const struct admin_ids *replicas = &admin->partitions[i].replicas;

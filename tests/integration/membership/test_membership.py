@@ -8,6 +8,7 @@ import pytest
 
 from cluster import Broker, wait_for
 from load import Load, check
+from operating import create_on
 
 TOPIC = "kept"
 
@@ -132,6 +133,25 @@ def test_an_added_broker_takes_its_share(three):
     for partition in range(3):
         assert three.tool("consume", "single", "--partition", partition, "--exit").stdout == f"of {partition}\n"
     prove(three, load)
+
+
+def test_an_addition_leaves_explicit_assignments(three):
+    create_on(three, "pinned", [1, 2], partitions=6)
+    three.create_topic("free", 4, 1)
+    add_broker(three, 4)
+    three.tool("cluster", "add", 4)
+    assert all(on == {1, 2} for on in holders(three, "pinned").values())
+    assert any(4 in on for on in holders(three, "free").values())
+
+
+def test_an_addition_names_the_broker_that_holds_up_the_moves(three):
+    three.create_topic(TOPIC, 4, 3)
+    add_broker(three, 4)
+    three.wait_until_ready()
+    down = three.brokers[three.controller().number % 3 + 1]
+    down.kill()
+    wait_for(lambda: f"when broker {down.number} is back" in three.tool("cluster", "add", 4, "--timeout-ms", 2000, check=False).stderr,
+             "the refusal")
 
 
 def test_an_interrupted_addition_continues(three):
