@@ -99,6 +99,7 @@ struct broker_shard {
     struct list record_reads;        /* reads that have exceeded the budget of a turn */
     size_t record_read_budget_bytes; /* left in this turn */
     struct share_shard *shares;      /* NULL until it has led a share-partition */
+    struct map share_sessions;       /* opened by connections of this shard (share_session.h) */
     uint64_t share_sessions_opened;
     struct remote_cache *remote_cache; /* NULL until it has read from the archive */
     struct list delayed_operations;

@@ -434,6 +434,18 @@ def test_a_fetch_session_and_a_waiting_fetch_lose_a_revoked_right(site):
     assert records_in(user.ask("fetch", 12, session_id=first["session_id"], session_epoch=3)) == 1
 
 
+def test_a_share_session_serves_no_other_principal(site):
+    site.grant(acl(USER, GROUP, READ, "queue"))
+    user, admin = site.users[0], site.admins[0]
+    member = {"group_id": "queue", "member_id": "named"}
+    assert user.ask("share_fetch", 2, share_session_epoch=0, **member)["error_code"] == 0
+    for epoch in 1, -1:
+        assert admin.ask("share_acknowledge", 2, share_session_epoch=epoch, **member)["error_code"] == 122  # no such session
+    assert user.ask("share_fetch", 2, share_session_epoch=1, **member)["error_code"] == 0
+    assert admin.ask("share_fetch", 2, share_session_epoch=0, **member)["error_code"] == 0
+    assert user.ask("share_fetch", 2, share_session_epoch=2, **member)["error_code"] == 0
+
+
 def test_a_share_session_and_a_waiting_share_fetch_lose_a_revoked_right(site):
     topic_id = site.prepare("unshared", "unshared")["unshared"]
     site.grant(acl(USER, TOPIC, READ, "unshared"), acl(USER, GROUP, READ, "queue"))

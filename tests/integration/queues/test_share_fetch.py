@@ -91,6 +91,43 @@ def test_a_session_counts_its_requests_and_releases_its_records_at_the_end(make_
     assert queue.worker().take() == [(1, 2, 3)]
 
 
+def test_a_session_serves_every_connection_of_its_member(make_queue):
+    queue = make_queue(share_record_lock_duration_ms=60000)
+    worker = queue.worker()
+    port, opener = queue.brokers.port_of((queue.name, 0)), worker.client
+    queue.send(1)
+    assert worker.take() == [(0, 0, 1)]
+    for offset in range(12):  # so many connections meet every shard
+        with queue.brokers.connect(port) as worker.client:
+            assert worker.acknowledge(share_session_epoch=worker.epoch + 1) == WRONG_EPOCH
+            assert worker.acknowledge((offset, offset, ACCEPT)) == 0
+            queue.send(1)
+            unnamed = wait_for(lambda: worker.ask("share_fetch", max_records=9, min_bytes=1, max_wait_ms=500)["responses"], "a record")
+            assert ranges(unnamed[0]["partitions"]) == [(offset + 1, offset + 1, 1)]
+    with opener:
+        pass
+    assert queue.worker().take() == [(12, 12, 2)]
+    worker.client = queue.brokers.connect(port)
+    assert worker.acknowledge() == NO_SESSION
+
+
+def test_a_session_that_is_opened_again_keeps_its_records_and_leaves_its_old_connection(make_cluster):
+    cluster = make_cluster(size=1, tls=False, share_sessions_max=1, **KEYS).start()
+    queue = Queue(Brokers.of(cluster), "jobs", share_record_lock_duration_ms=60000)
+    worker = queue.worker()
+    queue.send(12)
+    assert worker.take() == [(0, 11, 1)]
+    for offset in range(11):
+        with worker.client:
+            worker.client, worker.epoch = queue.worker().client, 0
+            assert ranges(worker.fetch()) == []
+        assert worker.acknowledge((offset, offset, ACCEPT)) == 0
+    opener, worker.client = worker.client, queue.worker().client
+    with opener:
+        assert worker.acknowledge(share_session_epoch=-1) == 0
+        assert queue.worker().take() == [(11, 11, 2)]
+
+
 def test_a_slow_record_stops_no_other_and_comes_again_after_its_lock(make_queue):
     queue = make_queue(share_partition_max_record_locks=3, share_record_lock_duration_ms=60000)
     queue.send(21)

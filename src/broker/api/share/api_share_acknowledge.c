@@ -85,8 +85,8 @@ void api_share_acknowledge(struct request *request, struct share_acknowledge_req
         return;
     }
     work->share.group_id = body->group_id;
-    work->member_id = body->member_id;
-    work->epoch = body->share_session_epoch;
+    work->visit.member_id = body->member_id;
+    work->visit.epoch = body->share_session_epoch;
     work->may_renew = body->is_renew_ack;
     work->respond = respond;
     share_request_run(work);

@@ -71,7 +71,7 @@ static void respond(struct share_request *work, enum wire_error error)
     for (struct share_row *row = work->rows; row != work->rows + work->row_count; row++) {
         response.has_pending |=
             work->share.reports_pending && row->item.fetches && !row->item.is_drained;
-        if (work->epoch != SHARE_EPOCH_OPEN && !row->has_acknowledgements &&
+        if (work->visit.epoch != SHARE_EPOCH_OPEN && !row->has_acknowledgements &&
             row->item.fetched == NULL && row->item.head.error == WIRE_ERROR_NONE) {
             continue;
         }
@@ -133,7 +133,7 @@ static struct share_request *mention_all(struct request *request,
     for (int32_t i = 0; work != NULL && i < body->forgotten_topics_data_count; i++) {
         const struct share_fetch_request_forgotten_topic *topic = &body->forgotten_topics_data[i];
         for (int32_t j = 0; j < topic->partitions_count; j++) {
-            work->mentions[work->mention_count++] = (struct share_mention){
+            work->visit.mentions[work->visit.mention_count++] = (struct share_mention){
                 .place = {topic->topic_id, topic->partitions[j]}, .is_forgotten = true};
         }
     }
@@ -170,10 +170,10 @@ void api_share_fetch(struct request *request, struct share_fetch_request *body)
     work->share.bytes_min = body->min_bytes > 0 ? (uint64_t)body->min_bytes : 0;
     work->share.bytes_max = allowed > 0 ? allowed : 1; /* the first batch passes every limit */
     work->share.is_exact = body->share_acquire_mode == RECORD_LIMIT;
-    work->member_id = body->member_id;
-    work->epoch = body->share_session_epoch;
+    work->visit.member_id = body->member_id;
+    work->visit.epoch = body->share_session_epoch;
     work->wait_ms = body->max_wait_ms;
-    work->is_fetch = true;
+    work->visit.is_fetch = true;
     work->may_renew = body->is_renew_ack;
     work->share.reports_pending = body->with_pending;
     work->respond = respond;

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * share_request.c -- see share_request.h.
+ * share_request.c -- merges the partitions of a request with those of its session into rows, and
+ * sends the rows to the shards of their partitions.
  */
 #include "broker/api/share/share_request.h"
 
+#include "base/memory.h"
 #include "broker/access/access.h"
+#include "broker/connection/request.h"
 #include "broker/fault/request_faults.h"
 #include "broker/share/share_message.h"
 #include "broker/state/broker_shard.h"
@@ -27,7 +30,7 @@ struct share_request *share_request_new(struct request *request, uint64_t mentio
         return NULL;
     }
     work->request = request;
-    work->mentions = mentions;
+    work->visit.mentions = mentions;
     leader_endpoints_init(&work->endpoints, &request->arena);
     return work;
 }
@@ -39,7 +42,7 @@ struct share_acknowledgement *share_request_mention(struct share_request *work,
     struct share_acknowledgement *list =
         request_allocate(work->request, (size_t)acknowledgement_count, sizeof *list);
     if (list != NULL) {
-        work->mentions[work->mention_count++] =
+        work->visit.mentions[work->visit.mention_count++] =
             (struct share_mention){.place = place,
                                    .acknowledgements = list,
                                    .acknowledgement_count = acknowledgement_count};
@@ -73,25 +76,26 @@ struct wire_string share_error_message(enum wire_error error)
 static void join_mentions(struct share_request *work)
 {
     uint32_t count = 0;
-    qsort(work->mentions, work->mention_count, sizeof *work->mentions, share_place_compare);
-    for (uint32_t i = 0; i < work->mention_count; i++) {
-        struct share_mention next = work->mentions[i];
-        if (count > 0 && share_place_compare(&work->mentions[count - 1], &next) == 0) {
-            struct share_mention last = work->mentions[--count];
+    qsort(work->visit.mentions, work->visit.mention_count, sizeof *work->visit.mentions,
+          share_place_compare);
+    for (uint32_t i = 0; i < work->visit.mention_count; i++) {
+        struct share_mention next = work->visit.mentions[i];
+        if (count > 0 && share_place_compare(&work->visit.mentions[count - 1], &next) == 0) {
+            struct share_mention last = work->visit.mentions[--count];
             bool is_forgotten = last.is_forgotten || next.is_forgotten;
             next.is_malformed = last.acknowledgement_count > 0;
             next = next.acknowledgement_count > 0 ? next : last;
             next.is_forgotten = is_forgotten;
         }
-        work->mentions[count++] = next;
+        work->visit.mentions[count++] = next;
     }
-    work->mention_count = count;
+    work->visit.mention_count = count;
 }
 
 static void add_row(struct share_request *work, const struct share_mention *mention, bool fetches,
                     bool group_may_renew)
 {
-    if (!fetches && mention->acknowledgement_count == 0 && work->is_fetch) {
+    if (!fetches && mention->acknowledgement_count == 0 && work->visit.is_fetch) {
         return;
     }
     struct share_row *row = &work->rows[work->row_count++];
@@ -110,44 +114,27 @@ static void add_row(struct share_request *work, const struct share_mention *ment
     }
 }
 
-/* Merges the mentions with the kept places, both ascending. */
+/* Merges the mentions with the places that the session keeps, both ascending. */
 static void fill_rows(struct share_request *work, const struct share_place *kept,
                       uint32_t kept_count, bool group_may_renew)
 {
-    bool fetches = work->is_fetch && work->epoch != SHARE_EPOCH_CLOSE;
+    bool fetches = work->visit.is_fetch && work->visit.epoch != SHARE_EPOCH_CLOSE;
     uint32_t place = 0;
-    for (uint32_t i = 0; i < work->mention_count || place < kept_count;) {
+    for (uint32_t i = 0; i < work->visit.mention_count || place < kept_count;) {
         int order = place == kept_count ? -1
-                    : i == work->mention_count
+                    : i == work->visit.mention_count
                         ? 1
-                        : share_place_compare(&work->mentions[i], &kept[place]);
+                        : share_place_compare(&work->visit.mentions[i], &kept[place]);
         struct share_mention mention =
-            order <= 0 ? work->mentions[i] : (struct share_mention){.place = kept[place]};
+            order <= 0 ? work->visit.mentions[i] : (struct share_mention){.place = kept[place]};
         i += order <= 0;
         place += order >= 0;
         add_row(work, &mention, fetches && !mention.is_forgotten, group_may_renew);
     }
 }
 
-/* Returns false when the session has become too large. */
-static bool remember_rows(const struct share_request *work, struct share_session *session)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < work->row_count; i++) {
-        count += work->rows[i].item.fetches;
-    }
-    if (!share_session_resize(session, count)) {
-        return false;
-    }
-    for (uint32_t i = 0, place = 0; i < work->row_count; i++) {
-        if (work->rows[i].item.fetches) {
-            session->places[place++] = work->rows[i].place;
-        }
-    }
-    return true;
-}
-
-/* Finds the Raft groups and checks the permissions.  A second call withholds what was read. */
+/* Finds the Raft groups and checks the permissions.  Runs again after a change of the ACLs, and
+ * then removes the records of rows that the client may no longer read. */
 static void place_rows(struct share_request *work)
 {
     const struct cluster_topic *topic = NULL;
@@ -188,12 +175,8 @@ static void finish(struct share_request *work)
 {
     struct request *request = work->request;
     enum wire_error error = WIRE_ERROR_NONE;
-    if (work->epoch == SHARE_EPOCH_CLOSE) {
-        struct share_session *session = share_session_enter(
-            request, work->share.group_id, work->member_id, SHARE_EPOCH_CLOSE, &error);
-        if (session != NULL) {
-            share_session_close(session);
-        }
+    if (work->visit.epoch == SHARE_EPOCH_CLOSE) {
+        share_session_release(request->shard, work->share.group_id, work->visit.owner);
     } else if (work->share.first != NULL &&
                work->acl_changes != cluster_acl_changes(request->shard->metadata)) {
         error = access_check(request, ACCESS_GROUP, work->share.group_id);
@@ -231,7 +214,7 @@ static void gathered(struct scatter *scatter)
 /* Returns the item with which this request begins to acquire, or NULL. */
 static const struct share_item *first_item(const struct share_request *work)
 {
-    uint32_t turn = (uint32_t)work->epoch + (uint32_t)(work->share.holder.owner / SHARDS_MAX);
+    uint32_t turn = (uint32_t)work->visit.epoch + (uint32_t)(work->share.holder.owner / SHARDS_MAX);
     for (uint32_t i = 0; i < work->row_count && work->share.records_max > 0; i++) {
         const struct share_item *item = &work->rows[(turn + i) % work->row_count].item;
         if (item->fetches && item->head.error == WIRE_ERROR_NONE) {
@@ -249,7 +232,8 @@ static void send_first_round(struct share_request *work)
     for (uint32_t i = 0; i < work->row_count; i++) {
         struct share_row *row = &work->rows[i];
         struct share_item *item = &row->item;
-        if (item->head.error != WIRE_ERROR_NONE && (row->has_acknowledgements || !work->is_fetch)) {
+        if (item->head.error != WIRE_ERROR_NONE &&
+            (row->has_acknowledgements || !work->visit.is_fetch)) {
             item->acknowledge_error = item->head.error;
         }
         bool looks = item->fetches && item->head.error == WIRE_ERROR_NONE &&
@@ -283,52 +267,67 @@ static enum wire_error check(const struct share_request *work)
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
-    if (work->member_id.length <= 0 || work->member_id.length > MEMBER_ID_BYTES_MAX) {
+    if (work->visit.member_id.length <= 0 || work->visit.member_id.length > MEMBER_ID_BYTES_MAX) {
         return WIRE_ERROR_INVALID_REQUEST;
     }
-    if (work->epoch == SHARE_EPOCH_OPEN && !work->is_fetch) {
+    if (work->visit.epoch == SHARE_EPOCH_OPEN && !work->visit.is_fetch) {
         return WIRE_ERROR_INVALID_SHARE_SESSION_EPOCH;
     }
-    for (uint32_t i = 0; work->epoch == SHARE_EPOCH_OPEN && i < work->mention_count; i++) {
-        if (work->mentions[i].acknowledgement_count > 0) {
+    for (uint32_t i = 0; work->visit.epoch == SHARE_EPOCH_OPEN && i < work->visit.mention_count;
+         i++) {
+        if (work->visit.mentions[i].acknowledgement_count > 0) {
             return WIRE_ERROR_INVALID_REQUEST;
         }
     }
     return WIRE_ERROR_NONE;
 }
 
+/* The places include the mentions that a fetch does not forget, and these count only once. */
+static uint64_t count_rows(const struct share_visit *visit)
+{
+    uint64_t count = visit->place_count;
+    for (uint32_t i = 0; i < visit->mention_count; i++) {
+        count += visit->place_count == 0 || visit->mentions[i].is_forgotten;
+    }
+    return count;
+}
+
+static void visited(struct share_visit *visit, enum wire_error error)
+{
+    struct share_request *work = container_of(visit, struct share_request, visit);
+    struct broker_shard *shard = work->request->shard;
+    if (error != WIRE_ERROR_NONE) {
+        refuse(work, error);
+        return;
+    }
+    struct share_place *places = visit->places; /* a dropped request takes the visit with it */
+    struct share_row *rows =
+        scatter_init(&work->share.scatter, work->request, count_rows(visit), sizeof *rows);
+    if (rows != NULL) {
+        work->rows = rows;
+        work->lock_ms = (int32_t)visit->lock_ms;
+        work->share.holder = (struct share_holder){share_member_of(visit->member_id), visit->owner};
+        fill_rows(work, places, visit->place_count,
+                  share_configs_of(shard, visit->group_id).may_renew);
+        work->share.scatter.count = work->row_count;
+        place_rows(work);
+        send_first_round(work);
+    }
+    memory_free(places);
+}
+
 void share_request_run(struct share_request *work)
 {
-    struct request *request = work->request;
     enum wire_error error = check(work);
-    struct share_session *session = error == WIRE_ERROR_NONE
-                                        ? share_session_enter(request, work->share.group_id,
-                                                              work->member_id, work->epoch, &error)
-                                        : NULL;
-    if (session == NULL) {
+    if (error != WIRE_ERROR_NONE) {
         refuse(work, error);
         return;
     }
     join_mentions(work);
-    uint32_t kept_count = work->is_fetch ? session->place_count : 0;
-    work->rows = scatter_init(&work->share.scatter, request,
-                              (uint64_t)work->mention_count + kept_count, sizeof *work->rows);
-    if (work->rows == NULL) {
-        return;
-    }
-    const struct share_configs configs = share_configs_of(request->shard, work->share.group_id);
-    work->lock_ms = configs.rules.lock_ms;
-    work->share.holder = (struct share_holder){share_member_of(work->member_id), session->owner};
-    if (session->attachment.idle_ms_min < (uint32_t)work->lock_ms) {
-        session->attachment.idle_ms_min = (uint32_t)work->lock_ms;
-    }
-    fill_rows(work, session->places, kept_count, configs.may_renew);
-    work->share.scatter.count = work->row_count;
-    if (work->is_fetch && !remember_rows(work, session)) {
-        share_session_close(session);
-        refuse(work, WIRE_ERROR_SHARE_SESSION_LIMIT_REACHED);
-        return;
-    }
-    place_rows(work);
-    send_first_round(work);
+    work->visit.request = work->request;
+    work->visit.group_id = work->share.group_id;
+    work->visit.lock_ms =
+        (uint32_t)share_configs_of(work->request->shard, work->share.group_id).rules.lock_ms;
+    work->visit.done = visited;
+    share_session_visit(&work->visit);
 }

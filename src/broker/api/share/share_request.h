@@ -3,7 +3,7 @@
  * share_request.h -- the steps that ShareFetch and ShareAcknowledge have in common.
  *
  * A handler makes the work with share_request_new(), and names its partitions with their
- * acknowledgements.  share_request_run() then enters the session, checks the permissions, and sends
+ * acknowledgements.  share_request_run() then visits the session, checks the permissions, and sends
  * the rounds of share/share_fetch.h.  As in Kafka, leaders do not ask whether the sender is a
  * member.
  *
@@ -16,15 +16,6 @@
 #include "broker/api/share/share_session.h"
 #include "broker/share/share_fetch.h"
 
-/* A partition that the request names, or that its session holds. */
-struct share_mention {
-    struct share_place place; /* first */
-    struct share_acknowledgement *acknowledgements;
-    int32_t acknowledgement_count;
-    bool is_forgotten;
-    bool is_malformed; /* the request acknowledges twice in this partition */
-};
-
 struct share_row {
     struct share_item item; /* first */
     struct share_place place;
@@ -36,13 +27,9 @@ struct share_request {
     struct share_scatter share; /* of struct share_row, by ascending place */
     struct request *request;
     /* Set by the handler, as are group_id and the limits in share: */
-    struct wire_string member_id;
-    int32_t epoch;
+    struct share_visit visit; /* its member_id, epoch and is_fetch */
     int32_t wait_ms;
-    bool is_fetch;
     bool may_renew; /* the request says that it renews locks */
-    struct share_mention *mentions;
-    uint32_t mention_count;
     /* Sends the response.  With an error there are no rows. */
     void (*respond)(struct share_request *work, enum wire_error error);
     /* For respond: */

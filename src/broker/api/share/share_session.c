@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * share_session.c -- see share_session.h.
+ * share_session.c -- keeps the share sessions of a shard in a map.  A key consists of the principal
+ * with its final NUL, the length of the member id in one byte, the member id and the group id.
  */
 #include "broker/api/share/share_session.h"
 
 #include "base/memory.h"
-#include "broker/route/shard_call.h"
+#include "broker/connection/client.h"
+#include "broker/connection/connection.h"
 #include "broker/share/share_fetch.h"
 #include "broker/state/broker_shard.h"
 
@@ -13,6 +15,18 @@
 
 /* For all sessions of a shard; 20 bytes each. */
 #define PLACES_MAX 1000000
+
+struct share_session {
+    struct connection_attachment attachment; /* to the connection that has opened the session */
+    struct broker_shard *shard;
+    struct wire_string group_id; /* the end of the key */
+    uint64_t owner;
+    int32_t epoch; /* of the next request */
+    uint32_t place_count;
+    struct share_place *places; /* ascending */
+    size_t key_bytes;
+    char key[];
+};
 
 struct release {
     uint64_t owner;
@@ -29,7 +43,8 @@ int share_place_compare(const void *left, const void *right)
                       : (one->partition > other->partition) - (one->partition < other->partition);
 }
 
-bool share_session_resize(struct share_session *session, uint32_t count)
+/* Returns false when the sessions of the shard would have too many places. */
+static bool resize(struct share_session *session, uint32_t count)
 {
     struct counter *places = &session->shard->stats.share.session_partitions;
     uint64_t total = counter_read(places) - session->place_count + count;
@@ -53,45 +68,105 @@ static void release_here(struct broker_shard *shard, const void *data)
                   release->owner);
 }
 
-void share_session_close(struct share_session *session)
+void share_session_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner)
 {
-    struct broker_shard *shard = session->shard;
-    size_t bytes = sizeof(struct release) + (size_t)session->group_id.length;
+    size_t bytes = sizeof(struct release) + (size_t)group_id.length;
     struct release *release = memory_allocate_zeroed(bytes);
-    release->owner = session->owner;
-    release->group_id_length = session->group_id.length;
-    memcpy(release->group_id, session->group_id.data, (size_t)session->group_id.length);
+    release->owner = owner;
+    release->group_id_length = group_id.length;
+    memcpy(release->group_id, group_id.data, (size_t)group_id.length);
     for (uint32_t to = 0; to < shard_count(shard->shard) && !shard->is_closing; to++) {
         shard_notify(shard, to, release_here, release, bytes);
     }
     memory_free(release);
-    (void)share_session_resize(session, 0);
-    counter_set(&shard->stats.share.sessions, counter_read(&shard->stats.share.sessions) - 1);
+}
+
+static void free_session(struct share_session *session)
+{
+    struct broker_shard *shard = session->shard;
+    (void)resize(session, 0);
+    map_take_bytes(&shard->share_sessions, session->key, session->key_bytes);
+    counter_set(&shard->stats.share.sessions, shard->share_sessions.count);
+    if (shard->share_sessions.count == 0) {
+        map_free(&shard->share_sessions);
+    }
     list_remove(&session->attachment.node);
     memory_free(session->places);
     memory_free(session);
 }
 
-static void connection_closed(struct connection_attachment *attachment)
+static void end_session(struct connection_attachment *attachment)
 {
-    share_session_close(container_of(attachment, struct share_session, attachment));
+    struct share_session *session = container_of(attachment, struct share_session, attachment);
+    share_session_release(session->shard, session->group_id, session->owner);
+    free_session(session);
 }
 
-/* ---- The beginning ---- */
+/* ---- Requests ---- */
 
-static struct share_session *find(struct connection *connection, struct wire_string group_id,
-                                  struct wire_string member_id)
+/* Adds the mentioned partitions to the session, removes the forgotten ones, and gives the visit a
+ * copy of the result.  Returns false when the session has become too large. */
+static bool merge_places(struct share_session *session, struct share_visit *visit)
 {
-    list_for_each(connection_attachments(connection), node)
-    {
-        struct share_session *session = container_of(node, struct share_session, attachment.node);
-        if (session->attachment.closed == connection_closed &&
-            wire_string_same(session->member_id, member_id) &&
-            wire_string_same(session->group_id, group_id)) {
-            return session;
+    struct share_place *merged =
+        memory_allocate(((size_t)session->place_count + visit->mention_count) * sizeof *merged);
+    uint32_t count = 0;
+    uint32_t old = 0;
+    for (uint32_t i = 0; i < visit->mention_count || old < session->place_count;) {
+        int order = old == session->place_count ? -1
+                    : i == visit->mention_count
+                        ? 1
+                        : share_place_compare(&visit->mentions[i], &session->places[old]);
+        if (order > 0 || !visit->mentions[i].is_forgotten) {
+            merged[count++] = order > 0 ? session->places[old] : visit->mentions[i].place;
         }
+        i += order <= 0;
+        old += order >= 0;
     }
-    return NULL;
+    if (!resize(session, count)) {
+        memory_free(merged);
+        return false;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        session->places[i] = merged[i];
+    }
+    visit->places = merged;
+    visit->place_count = count;
+    return true;
+}
+
+static enum wire_error advance(struct share_session *session, struct share_visit *visit)
+{
+    if (visit->epoch != session->epoch) {
+        return WIRE_ERROR_INVALID_SHARE_SESSION_EPOCH;
+    }
+    if (visit->is_fetch && !merge_places(session, visit)) {
+        end_session(&session->attachment);
+        return WIRE_ERROR_SHARE_SESSION_LIMIT_REACHED;
+    }
+    session->epoch = session->epoch == INT32_MAX ? 1 : session->epoch + 1;
+    if (session->attachment.idle_ms_min < visit->lock_ms) {
+        session->attachment.idle_ms_min = visit->lock_ms;
+    }
+    return WIRE_ERROR_NONE;
+}
+
+/* Serves the request if its session lives on this shard.  A request that opens a session frees the
+ * old one, and takes over its owner.  So the member keeps its records, as in Kafka. */
+static void serve_here(struct broker_shard *shard, struct share_visit *visit)
+{
+    struct share_session *session =
+        map_get_bytes(&shard->share_sessions, visit->key.data, (size_t)visit->key.length);
+    if (session == NULL) {
+        return;
+    }
+    visit->owner = session->owner;
+    if (visit->epoch == SHARE_EPOCH_OPEN || visit->epoch == SHARE_EPOCH_CLOSE) {
+        free_session(session);
+        visit->error = WIRE_ERROR_NONE;
+    } else {
+        visit->error = advance(session, visit);
+    }
 }
 
 /* Shards that open sessions at the same moment may pass the limit by one each. */
@@ -104,49 +179,70 @@ static bool has_room(const struct broker_shard *shard)
     return count < shard->config->share_sessions_max;
 }
 
-static struct share_session *open_session(struct broker_shard *shard, struct connection *connection,
-                                          struct wire_string group_id, struct wire_string member_id)
+static enum wire_error open_session(struct broker_shard *shard, struct share_visit *visit)
 {
-    struct share_session *session =
-        memory_allocate(sizeof *session + (size_t)group_id.length + (size_t)member_id.length);
+    struct connection *connection = connection_of(visit->request);
+    serve_here(shard, visit); /* another request may have opened one during the search */
+    if (connection == NULL || !has_room(shard)) {
+        if (visit->owner != 0) {
+            share_session_release(shard, visit->group_id, visit->owner);
+        }
+        return connection == NULL ? WIRE_ERROR_SHARE_SESSION_NOT_FOUND
+                                  : WIRE_ERROR_SHARE_SESSION_LIMIT_REACHED;
+    }
+    if (visit->owner == 0) {
+        visit->owner = ++shard->share_sessions_opened * SHARDS_MAX + broker_shard_id(shard);
+    }
+    size_t key_bytes = (size_t)visit->key.length;
+    struct share_session *session = memory_allocate(sizeof *session + key_bytes);
     *session = (struct share_session){
-        .attachment.closed = connection_closed,
+        .attachment.closed = end_session,
         .shard = shard,
-        .group_id = {session->names, group_id.length},
-        .member_id = {session->names + group_id.length, member_id.length},
-        .owner = ++shard->share_sessions_opened * SHARDS_MAX + broker_shard_id(shard),
+        .group_id = {session->key + key_bytes - visit->group_id.length, visit->group_id.length},
+        .owner = visit->owner,
+        .key_bytes = key_bytes,
     };
-    memcpy(session->names, group_id.data, (size_t)group_id.length);
-    memcpy(session->names + group_id.length, member_id.data, (size_t)member_id.length);
+    memcpy(session->key, visit->key.data, key_bytes);
     list_append(connection_attachments(connection), &session->attachment.node);
-    counter_add(&shard->stats.share.sessions, 1);
-    return session;
+    map_put_bytes(&shard->share_sessions, session->key, key_bytes, session);
+    counter_set(&shard->stats.share.sessions, shard->share_sessions.count);
+    return advance(session, visit);
 }
 
-/* A session that is opened again keeps its records, as in Kafka. */
-struct share_session *share_session_enter(const struct request *request,
-                                          struct wire_string group_id, struct wire_string member_id,
-                                          int32_t epoch, enum wire_error *error)
+static void perform(struct shard_call *call)
 {
-    struct connection *connection = connection_of(request);
-    struct share_session *session =
-        connection != NULL ? find(connection, group_id, member_id) : NULL;
-    if (session == NULL && (epoch != SHARE_EPOCH_OPEN || connection == NULL)) {
-        *error = WIRE_ERROR_SHARE_SESSION_NOT_FOUND;
-        return NULL;
+    serve_here(call->shard, container_of(call, struct share_visit, call));
+    shard_call_return(call);
+}
+
+static void returned(struct shard_call *call)
+{
+    struct share_visit *visit = container_of(call, struct share_visit, call);
+    uint32_t next = (broker_shard_id(call->shard) + 1) % shard_count(call->origin->shard);
+    if (visit->owner == 0 && next != broker_shard_id(call->origin)) {
+        shard_call_send(call, next, perform);
+    } else {
+        visit->done(visit, visit->epoch == SHARE_EPOCH_OPEN ? open_session(call->origin, visit)
+                                                            : visit->error);
     }
-    if (session == NULL && !has_room(request->shard)) {
-        *error = WIRE_ERROR_SHARE_SESSION_LIMIT_REACHED;
-        return NULL;
+}
+
+void share_session_visit(struct share_visit *visit)
+{
+    const char *principal = visit->request->client->principal;
+    size_t head_bytes = strlen(principal) + 2;
+    size_t member_bytes = (size_t)visit->member_id.length;
+    size_t bytes = head_bytes + member_bytes + (size_t)visit->group_id.length;
+    char *key = request_allocate(visit->request, bytes, 1);
+    if (key == NULL) {
+        return;
     }
-    if (epoch == SHARE_EPOCH_OPEN) {
-        session = session != NULL ? session
-                                  : open_session(request->shard, connection, group_id, member_id);
-        (void)share_session_resize(session, 0);
-    } else if (epoch != SHARE_EPOCH_CLOSE && epoch != session->epoch) {
-        *error = WIRE_ERROR_INVALID_SHARE_SESSION_EPOCH;
-        return NULL;
-    }
-    session->epoch = epoch == INT32_MAX ? 1 : epoch + 1;
-    return session;
+    memcpy(key, principal, head_bytes - 1);
+    key[head_bytes - 1] = (char)member_bytes;
+    memcpy(key + head_bytes, visit->member_id.data, member_bytes);
+    memcpy(key + head_bytes + member_bytes, visit->group_id.data, (size_t)visit->group_id.length);
+    visit->key = (struct wire_string){key, (int32_t)bytes};
+    visit->error = WIRE_ERROR_SHARE_SESSION_NOT_FOUND;
+    shard_call_init(&visit->call, visit->request, returned);
+    shard_call_send(&visit->call, broker_shard_id(visit->request->shard), perform);
 }

@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * share_session.h -- share sessions: the partitions from which a member of a share group fetches
- * over one connection.
+ * share_session.h -- share sessions: the partitions from which a member of a share group fetches,
+ * and the epoch of its next request.
  *
- * A session owns the records that it acquires.  When it ends, by request or with its connection,
- * every shard releases them.
+ * Principal, group and member name a session, so a client may fetch on one connection and
+ * acknowledge on another.  A session owns the records that it acquires.  It ends by request, or
+ * with the connection that has opened it, and every shard then releases these records.
  *
- * Locality: the shard of the connection.
+ * Locality: a session lives on the shard of that connection.  A request that does not find its
+ * session on its own shard visits the other shards in turn.
  */
 #ifndef BROKER_API_SHARE_SHARE_SESSION_H
 #define BROKER_API_SHARE_SHARE_SESSION_H
 
 #include "base/uuid.h"
-#include "broker/connection/connection.h"
+#include "broker/route/shard_call.h"
+#include "wire/cursor.h"
 #include "wire/error.h"
 
 #define SHARE_EPOCH_OPEN 0
@@ -23,30 +26,45 @@ struct share_place {
     int32_t partition;
 };
 
-struct share_session {
-    struct connection_attachment attachment;
-    struct broker_shard *shard;
+/* A partition that a request names. */
+struct share_mention {
+    struct share_place place; /* first */
+    struct share_acknowledgement *acknowledgements;
+    int32_t acknowledgement_count;
+    bool is_forgotten;
+    bool is_malformed; /* the request acknowledges twice in this partition */
+};
+
+/* The step of a request that concerns its session. */
+struct share_visit {
+    /* Set by the caller: */
+    struct request *request;
     struct wire_string group_id;
-    struct wire_string member_id;
-    uint64_t owner; /* unique in this process, and not 0 */
-    int32_t epoch;  /* of the next request */
+    struct wire_string member_id; /* at most 255 bytes */
+    int32_t epoch;
+    uint32_t lock_ms;               /* for which the session's connection may be idle at least */
+    bool is_fetch;                  /* the mentions change the session's partitions */
+    struct share_mention *mentions; /* ascending, each place once */
+    uint32_t mention_count;
+    void (*done)(struct share_visit *visit, enum wire_error error);
+    /* For done, without an error: */
+    uint64_t owner;             /* of the session's locks; unique in this process, and not 0 */
+    struct share_place *places; /* to fetch from, ascending; done frees them */
     uint32_t place_count;
-    struct share_place *places; /* ascending */
-    char names[];
+    /* Private: */
+    struct shard_call call;
+    struct wire_string key;
+    enum wire_error error;
 };
 
 /* For qsort() and bsearch(), also of structs that begin with a place. */
 int share_place_compare(const void *left, const void *right);
 
-/* Finds the session of a request and advances its epoch, or opens one without partitions.  Returns
- * NULL with Kafka's error. */
-struct share_session *share_session_enter(const struct request *request,
-                                          struct wire_string group_id, struct wire_string member_id,
-                                          int32_t epoch, enum wire_error *error);
-/* Gives the session room for count places, which the caller fills in.  Returns false when the
- * sessions of the shard would have too many. */
-bool share_session_resize(struct share_session *session, uint32_t count);
-/* Frees the session.  Its records are released in a later turn. */
-void share_session_close(struct share_session *session);
+/* Opens, advances or ends the session, as the epoch says.  Calls done once, perhaps from inside
+ * this call, unless the request is dropped for lack of memory.  A session that a request ends keeps
+ * its records, because that request may still acknowledge some. */
+void share_session_visit(struct share_visit *visit);
+/* Releases the records of an ended session on every shard, in a later turn. */
+void share_session_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner);
 
 #endif
