@@ -356,6 +356,10 @@ static bool apply_topic_deleted(struct cluster_metadata *metadata, struct wire_c
     if (entry == NULL) {
         return refuse(change, WIRE_ERROR_UNKNOWN_TOPIC_ID);
     }
+    if (record.leader_epoch > metadata->deleted_epoch) {
+        metadata->deleted_epoch =
+            record.leader_epoch <= CLUSTER_DELETED_EPOCH_MAX ? record.leader_epoch : 0;
+    }
     metadata_remove_topic(metadata, entry);
     tiering_note_deletion(metadata, &entry->topic);
     name_topic(change, CLUSTER_CHANGE_TOPIC_DELETED, entry);

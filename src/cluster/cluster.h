@@ -268,6 +268,11 @@ size_t cluster_topic_count(const struct cluster_metadata *metadata);
 bool cluster_group_find(const struct cluster_metadata *metadata, uint64_t raft_group_id,
                         const struct cluster_topic **topic, uint32_t *partition);
 uint64_t cluster_next_group_id(const struct cluster_metadata *metadata);
+/* Returns the highest leader epoch of all deleted topics.  New partitions begin above it, because
+ * some clients ignore the leaders of a re-created topic while its epoch is below the old one.  The
+ * number returns to 0 when it would pass the limit, so half of all epochs remain for elections. */
+uint32_t cluster_deleted_epoch(const struct cluster_metadata *metadata);
+#define CLUSTER_DELETED_EPOCH_MAX (INT32_MAX / 2)
 /* Returns true when the metadata proves the partition of a Raft group deleted. */
 bool cluster_group_is_deleted(const struct cluster_metadata *metadata, uint64_t raft_group_id);
 
@@ -381,8 +386,10 @@ struct cluster_topic_request {
 void cluster_plan_create_topic(const struct cluster_metadata *metadata,
                                const struct cluster_topic_request *request,
                                struct wire_writer *record, struct cluster_problem *problem);
+/* leader_epoch is the highest known one of the topic's partitions. */
 void cluster_plan_delete_topic(const struct cluster_metadata *metadata, const struct uuid *id,
-                               struct wire_writer *record, struct cluster_problem *problem);
+                               uint32_t leader_epoch, struct wire_writer *record,
+                               struct cluster_problem *problem);
 /* partition_count is the new total.  assignments is empty, or has one entry for each new partition
  * in order, whose partition field is ignored. */
 void cluster_plan_create_partitions(const struct cluster_metadata *metadata, const char *name,

@@ -334,6 +334,11 @@ bool cluster_group_find(const struct cluster_metadata *metadata, uint64_t raft_g
     return true;
 }
 
+uint32_t cluster_deleted_epoch(const struct cluster_metadata *metadata)
+{
+    return metadata->deleted_epoch;
+}
+
 uint64_t cluster_next_group_id(const struct cluster_metadata *metadata)
 {
     return metadata->next_group_id;

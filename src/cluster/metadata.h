@@ -68,6 +68,7 @@ struct cluster_metadata {
     uint64_t partition_count; /* of all topics */
     uint64_t next_group_id;
     int64_t next_producer_id;
+    uint32_t deleted_epoch;                  /* see cluster_deleted_epoch() */
     int16_t raised_levels[CLUSTER_FEATURES]; /* 0: the feature is at its lowest level */
     uint64_t first_group_id_of_level_17;     /* 0: flotilla.version is lower */
     struct acl_table *acls;

@@ -4,6 +4,7 @@
  *
  * Locality: the shard that owns the copy.
  */
+#include "cluster/feature.h"
 #include "cluster/internal_topic.h"
 #include "cluster/plan.h"
 #include "cluster/record.h"
@@ -11,7 +12,8 @@
 #include "wire/topic_deleted.h"
 
 void cluster_plan_delete_topic(const struct cluster_metadata *metadata, const struct uuid *id,
-                               struct wire_writer *record, struct cluster_problem *problem)
+                               uint32_t leader_epoch, struct wire_writer *record,
+                               struct cluster_problem *problem)
 {
     const struct cluster_topic *topic = cluster_topic_find_id(metadata, id);
     if (topic == NULL) {
@@ -24,8 +26,12 @@ void cluster_plan_delete_topic(const struct cluster_metadata *metadata, const st
                     "subjects instead");
         return;
     }
-    struct topic_deleted_record deleted = {.topic_id = *id};
-    cluster_record_begin(record, CLUSTER_RECORD_TOPIC_DELETED);
-    topic_deleted_record_encode(&deleted, CLUSTER_RECORD_VERSION, record);
+    struct topic_deleted_record deleted = {.topic_id = *id, .leader_epoch = leader_epoch};
+    int16_t version =
+        cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_SAFE_DEFAULTS
+            ? CLUSTER_RECORD_DELETED_EPOCH_VERSION
+            : CLUSTER_RECORD_VERSION;
+    cluster_record_begin_version(record, CLUSTER_RECORD_TOPIC_DELETED, version);
+    topic_deleted_record_encode(&deleted, version, record);
     plan_accept(problem);
 }

@@ -65,6 +65,8 @@ enum cluster_record_place {
 /* Only for records that set a text, which needs CLUSTER_LEVEL_QUEUES. */
 #define CLUSTER_RECORD_GROUP_CONFIG_TEXTS_VERSION 1
 
+/* Only for records with the leader epoch of a deleted topic, which need level 17. */
+#define CLUSTER_RECORD_DELETED_EPOCH_VERSION 1
 /* Only for records with an explicit assignment, which need CLUSTER_LEVEL_BALANCE. */
 #define CLUSTER_RECORD_EXPLICIT_VERSION 1
 #define CLUSTER_RECORD_TOPIC_STATE_EXPLICIT_VERSION 3

@@ -37,10 +37,13 @@ static void write_counters(struct wire_writer *writer, const struct cluster_meta
     struct cluster_counters_record record = {
         .next_group_id = (int64_t)metadata->next_group_id,
         .next_producer_id = metadata->next_producer_id,
+        .deleted_epoch = metadata->deleted_epoch,
     };
+    int16_t version =
+        record.deleted_epoch > 0 ? CLUSTER_RECORD_DELETED_EPOCH_VERSION : CLUSTER_RECORD_VERSION;
     size_t position = cluster_record_frame_begin(writer);
-    cluster_record_begin(writer, CLUSTER_RECORD_CLUSTER_COUNTERS);
-    cluster_counters_record_encode(&record, CLUSTER_RECORD_VERSION, writer);
+    cluster_record_begin_version(writer, CLUSTER_RECORD_CLUSTER_COUNTERS, version);
+    cluster_counters_record_encode(&record, version, writer);
     cluster_record_frame_end(writer, position);
 }
 
@@ -208,11 +211,13 @@ static bool restore_counters(struct cluster_metadata *metadata, struct wire_curs
 {
     struct cluster_counters_record record;
     if (!cluster_counters_record_decode(&record, version, cursor) ||
-        record.next_group_id < CLUSTER_FIRST_PARTITION_GROUP_ID || record.next_producer_id < 0) {
+        record.next_group_id < CLUSTER_FIRST_PARTITION_GROUP_ID || record.next_producer_id < 0 ||
+        record.deleted_epoch > CLUSTER_DELETED_EPOCH_MAX) {
         return false;
     }
     metadata->next_group_id = (uint64_t)record.next_group_id;
     metadata->next_producer_id = record.next_producer_id;
+    metadata->deleted_epoch = record.deleted_epoch;
     return true;
 }
 
@@ -290,8 +295,8 @@ static bool restore_given_up(struct cluster_metadata *metadata, struct wire_curs
     return metadata->given_up_count == before + 1;
 }
 
-/* Whether it may leave was judged when it began to, among brokers that stand further behind here.
- */
+/* Sets the mark without the checks of cluster_apply().  These count the remaining brokers, some of
+ * which come later in the snapshot. */
 static bool restore_leaving(struct cluster_metadata *metadata, struct wire_cursor *cursor,
                             int16_t version)
 {

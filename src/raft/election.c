@@ -264,10 +264,15 @@ static void win(struct raft *raft)
     raft->save_ticks = save_ticks; /* for a while (tick.c) */
 }
 
+static uint64_t next_term(const struct raft *raft)
+{
+    return (raft->term > 0 ? raft->term : raft->options.skipped_terms) + 1;
+}
+
 static void run_for_term(struct raft *raft)
 {
     require(raft_can_campaign(raft));
-    enter_term(raft, raft->term + 1, raft->options.node_id);
+    enter_term(raft, next_term(raft), raft->options.node_id);
     set_role(raft, RAFT_CANDIDATE);
     raft->leader = 0;
     raft->votes = (struct raft_poll){0};
@@ -376,7 +381,7 @@ void raft_campaign(struct raft *raft, bool forced)
         }
         struct raft_message *message =
             raft_push(raft, RAFT_MESSAGE_PRE_VOTE, electorate->voters[i]);
-        message->term = raft->term + 1;
+        message->term = next_term(raft);
         message->index = raft->last_index;
         message->index_term = raft_last_term(raft);
     }
@@ -506,7 +511,7 @@ void raft_receive_vote(struct raft *raft, const struct raft_message *message)
 void raft_receive_vote_reply(struct raft *raft, const struct raft_message *message)
 {
     if (message->kind == RAFT_MESSAGE_PRE_VOTE_REPLY) {
-        bool is_earlier = message->granted && message->term != raft->term + 1;
+        bool is_earlier = message->granted && message->term != next_term(raft);
         if (raft->role != RAFT_PRE_CANDIDATE || is_earlier) {
             return;
         }

@@ -91,6 +91,9 @@ struct raft_options {
     /* Voter that campaigns first in a new group, the same on all replicas.  Any other value: the
      * group id picks a voter, which spreads leaders. */
     uint32_t first_candidate;
+    /* A node that has seen no term campaigns for the one after these.  Voters may differ in this.
+     */
+    uint32_t skipped_terms;
     /* The first candidate of an old group campaigns at once, too.  A working leader stays, because
      * its voters refuse the pre-vote. */
     bool begins_at_once;

@@ -110,6 +110,7 @@ void replica_group_start(struct replica_manager *manager, const struct replica_g
     open->log_options = spec->log;
     open->floor = replica_tombstones_floor(&manager->tombstones, spec->raft_group_id);
     open->first_candidate = spec->first_candidate;
+    open->skipped_terms = spec->skipped_terms;
     fill_record(&open->record, manager, spec);
     const struct commit_checkpoint_entry *entry =
         commit_checkpoint_find(manager->checkpoint, spec->raft_group_id);
@@ -198,6 +199,7 @@ static struct raft *new_core(const struct replica_open *open,
         .inflight_bytes_max = SEND_WINDOW_BYTES,
         .uncommitted_bytes_max = UNCOMMITTED_BYTES_MAX,
         .first_candidate = open->first_candidate,
+        .skipped_terms = open->skipped_terms,
         /* Opening many groups takes long enough without an election timeout after it. */
         .begins_at_once = open->is_bulk,
         .may_vote = !open->group->is_joining,

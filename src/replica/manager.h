@@ -174,6 +174,7 @@ struct replica_open {
     struct replica_group_record record; /* first as requested, then as found on disk */
     uint32_t floor;                     /* minimum placement that may start */
     uint32_t first_candidate;           /* broker id; see struct replica_group_spec */
+    uint32_t skipped_terms;             /* see struct replica_group_spec */
     bool has_run_here;                  /* the commit checkpoint has an entry of the group */
     uint64_t snapshot_index_min;        /* as this entry says */
     bool is_in_doubt;                   /* as this entry says */

@@ -151,6 +151,7 @@ struct replica_group_spec {
     struct raft_membership members; /* founding voters, the same on every replica (join = false) */
     bool join;                      /* the replica starts empty, and a running group adds it */
     uint32_t first_candidate;       /* founding voter that leads first if it can (raft.h) */
+    uint32_t skipped_terms;         /* by the first election (raft.h) */
     struct applier *applier;
     struct log_options log;
     const void *description; /* returned by a later scan; at most REPLICA_DESCRIPTION_BYTES_MAX */

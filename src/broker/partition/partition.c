@@ -353,6 +353,7 @@ void partition_start(struct broker_shard *shard, const struct partition_spec *sp
         .members = spec->members,
         .join = spec->join,
         .first_candidate = spec->preferred,
+        .skipped_terms = cluster_deleted_epoch(shard->metadata),
         .applier = &partition->applier,
         .log = log_options_of(partition),
         .description = description,

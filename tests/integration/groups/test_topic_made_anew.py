@@ -51,6 +51,36 @@ def test_a_group_reads_a_recreated_topic_from_its_start(make_cluster):
     wait_for(lambda: committed_offsets(cluster, "readers", "work") == [10] * PARTITIONS, "the new commits")
 
 
+def test_a_recreated_topic_begins_above_the_leader_epochs_of_the_old_one(make_cluster):
+    """librdkafka ignores a leader whose epoch is below one that it has seen under the topic's name."""
+    cluster = make_cluster(tls=False, leader_balance="false").start()
+
+    def epochs():
+        with Client(cluster.controller().kafka_port) as client:
+            (topic,) = client.ask("metadata", 12, topics=[{"name": "work"}])["topics"]
+        return all(each["leader_id"] >= 0 for each in topic["partitions"]) and [each["leader_epoch"] for each in topic["partitions"]]
+
+    cluster.create_topic("work", partitions=PARTITIONS)
+    for number in 1, 2:
+        cluster.brokers[number].stop()
+        cluster.brokers[number].start()
+        cluster.wait_until_ready()
+    old = wait_for(epochs, "leaders")
+    assert max(old) > 1
+    make_anew(cluster)
+    new = wait_for(epochs, "leaders")
+    assert min(new) > max(old)
+    cluster.tool("topic", "delete", "work")
+    for broker in cluster.brokers.values():
+        broker.stop()
+    for broker in cluster.brokers.values():
+        broker.start()
+    cluster.wait_until_ready()
+    cluster.create_topic("work", partitions=PARTITIONS)
+    assert min(wait_for(epochs, "leaders")) > max(new)
+    fill(cluster, 0, 20)
+
+
 def test_the_next_coordinator_drops_the_commits_of_a_deleted_topic(make_cluster):
     """The coordinator dies before its sweep, so the next one has to ask the controller about the unknown topic."""
     cluster = fast_groups(make_cluster)

@@ -89,8 +89,8 @@ void world_delete_topic(struct world *world, const char *name)
     struct cluster_problem problem;
     wire_writer_init(&writer, 64);
     cluster_plan_delete_topic(world->metadata,
-                              &cluster_topic_find(world->metadata, name, strlen(name))->id, &writer,
-                              &problem);
+                              &cluster_topic_find(world->metadata, name, strlen(name))->id, 0,
+                              &writer, &problem);
     assert_int_equal(fixture_apply(world->metadata, &writer).error, WIRE_ERROR_NONE);
 }
 

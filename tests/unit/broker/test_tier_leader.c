@@ -693,7 +693,7 @@ static void the_controller_sweeps_only_topics_that_it_has_deleted(void **state)
     struct buf *snapshot = NULL;
     assert_false(controller_deletes(1));
     wire_writer_init(&record, 64);
-    cluster_plan_delete_topic(world.shard.metadata, &world.partition.spec.topic_id, &record,
+    cluster_plan_delete_topic(world.shard.metadata, &world.partition.spec.topic_id, 0, &record,
                               &problem);
     (void)fixture_apply(world.shard.metadata, &record);
     cluster_snapshot_write(world.shard.metadata, &snapshot);

@@ -10,6 +10,7 @@
 #include "base/prng.h"
 #include "cluster/record.h"
 #include "wire/cluster_counters.h"
+#include "wire/features_raised.h"
 #include "wire/topic_created.h"
 
 static struct buf *planned_topic(const struct cluster_metadata *metadata, const char *name,
@@ -30,7 +31,7 @@ static struct buf *planned_deletion(const struct cluster_metadata *metadata, uin
     struct cluster_problem problem;
     struct uuid id = fixture_id(number);
     wire_writer_init(&writer, 64);
-    cluster_plan_delete_topic(metadata, &id, &writer, &problem);
+    cluster_plan_delete_topic(metadata, &id, 0, &writer, &problem);
     assert_int_equal(problem.error, WIRE_ERROR_NONE);
     return wire_writer_take(&writer);
 }
@@ -248,7 +249,7 @@ static void test_damaged_records_never_harm(void **state)
             struct wire_writer writer;
             struct cluster_problem problem;
             wire_writer_init(&writer, 64);
-            cluster_plan_delete_topic(metadata, &id, &writer, &problem);
+            cluster_plan_delete_topic(metadata, &id, 0, &writer, &problem);
             fixture_apply(metadata, &writer);
         }
         record->data[position] = kept;
@@ -326,12 +327,50 @@ static void test_made_up_snapshots_never_harm(void **state)
     cluster_metadata_free(metadata);
 }
 
+/* Deletes a new topic with this leader epoch, and returns what a snapshot then holds. */
+static uint32_t epoch_after_deletion(struct cluster_metadata *metadata, uint32_t leader_epoch)
+{
+    struct wire_writer writer;
+    struct cluster_problem problem;
+    struct buf *content = NULL;
+    struct uuid id = fixture_id(1);
+    apply(metadata, planned_topic(metadata, "again", 1, 1));
+    wire_writer_init(&writer, 64);
+    cluster_plan_delete_topic(metadata, &id, leader_epoch, &writer, &problem);
+    assert_int_equal(fixture_apply(metadata, &writer).kind, CLUSTER_CHANGE_TOPIC_DELETED);
+    cluster_snapshot_write(metadata, &content);
+    assert_true(cluster_snapshot_restore(metadata, content->data, content->length_bytes));
+    buf_release(content);
+    return cluster_deleted_epoch(metadata);
+}
+
+static void test_the_epoch_of_deleted_topics_rises_up_to_its_limit(void **state)
+{
+    (void)state;
+    struct cluster_metadata *metadata = fixture_cluster(2, NULL);
+    assert_int_equal(epoch_after_deletion(metadata, 7), 0); /* level 16 cannot store it */
+    struct features_raised_record_feature feature = {wire_string_from("flotilla.version"), 17};
+    struct wire_writer writer;
+    wire_writer_init(&writer, 64);
+    cluster_record_begin(&writer, CLUSTER_RECORD_FEATURES_RAISED);
+    features_raised_record_encode(
+        &(struct features_raised_record){.features = &feature, .features_count = 1}, 0, &writer);
+    fixture_apply(metadata, &writer);
+    assert_int_equal(epoch_after_deletion(metadata, 7), 7);
+    assert_int_equal(epoch_after_deletion(metadata, 3), 7);
+    assert_int_equal(epoch_after_deletion(metadata, CLUSTER_DELETED_EPOCH_MAX),
+                     CLUSTER_DELETED_EPOCH_MAX);
+    assert_int_equal(epoch_after_deletion(metadata, CLUSTER_DELETED_EPOCH_MAX + 1), 0);
+    cluster_metadata_free(metadata);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_premises_gone),
         cmocka_unit_test(test_group_ids_are_never_used_twice),
         cmocka_unit_test(test_topics_come_by_name),
+        cmocka_unit_test(test_the_epoch_of_deleted_topics_rises_up_to_its_limit),
         cmocka_unit_test(test_cut_records_change_nothing),
         cmocka_unit_test(test_unknown_and_snapshot_kinds_are_refused),
         cmocka_unit_test(test_senseless_topics_are_refused),

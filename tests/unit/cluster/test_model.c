@@ -100,7 +100,7 @@ static void delete_topic(struct run *run, size_t number)
     struct wire_writer writer;
     struct cluster_problem problem;
     wire_writer_init(&writer, 64);
-    cluster_plan_delete_topic(run->planning, &topic->id, &writer, &problem);
+    cluster_plan_delete_topic(run->planning, &topic->id, 0, &writer, &problem);
     if (!topic->exists) {
         assert_int_equal(problem.error, WIRE_ERROR_UNKNOWN_TOPIC_ID);
         wire_writer_free(&writer);

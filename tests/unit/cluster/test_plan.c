@@ -306,11 +306,11 @@ static void test_delete_topic(void **state)
     struct cluster_problem problem;
     struct uuid id = fixture_id(1);
     wire_writer_init(&writer, 64);
-    cluster_plan_delete_topic(metadata, &id, &writer, &problem);
+    cluster_plan_delete_topic(metadata, &id, 0, &writer, &problem);
     assert_refused(&problem, WIRE_ERROR_UNKNOWN_TOPIC_ID, "no topic");
     struct cluster_topic_request request = fixture_request("t", 1, 2, 1, 1);
     fixture_create(metadata, &request);
-    cluster_plan_delete_topic(metadata, &id, &writer, &problem);
+    cluster_plan_delete_topic(metadata, &id, 0, &writer, &problem);
     assert_int_equal(problem.error, WIRE_ERROR_NONE);
     struct cluster_change change = fixture_apply(metadata, &writer);
     assert_int_equal(change.kind, CLUSTER_CHANGE_TOPIC_DELETED);

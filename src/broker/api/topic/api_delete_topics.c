@@ -116,11 +116,18 @@ static enum wire_error authorize(struct metadata_write *write, uint32_t position
 static void delete_topics_plan(struct metadata_write *write, uint32_t position,
                                struct metadata_plan *plan)
 {
-    const struct cluster_metadata *metadata = write->request->shard->metadata;
+    const struct broker_shard *shard = write->request->shard;
     const struct uuid *id = &container_of(write, struct deletion, write)->items[position].topic_id;
-    cluster_plan_delete_topic(metadata, id, &plan->record, &plan->problem);
-    if (plan->problem.error == WIRE_ERROR_NONE) {
-        plan->partition_count = cluster_topic_find_id(metadata, id)->partition_count;
+    const struct cluster_topic *topic = cluster_topic_find_id(shard->metadata, id);
+    int32_t highest = 0;
+    for (uint32_t i = 0; topic != NULL && i < topic->partition_count; i++) {
+        int32_t epoch = topic_place_leader(shard, topic->partitions[i].raft_group_id).epoch;
+        highest = epoch > highest ? epoch : highest;
+    }
+    cluster_plan_delete_topic(shard->metadata, id, (uint32_t)highest, &plan->record,
+                              &plan->problem);
+    if (topic != NULL && plan->problem.error == WIRE_ERROR_NONE) {
+        plan->partition_count = topic->partition_count;
     }
 }
 
