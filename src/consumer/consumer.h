@@ -187,6 +187,10 @@ enum wire_error consumer_heartbeat(struct consumer_table *table, struct wire_str
 /* Removes one member at once, by its id, or by its instance id when member_id is empty. */
 enum wire_error consumer_leave(struct consumer_table *table, struct wire_string group_id,
                                struct wire_string member_id, struct wire_string instance_id);
+/* Writes to the log that members have left a classic group, and then calls write->done, perhaps
+ * from inside this call.  Otherwise the next coordinator would wait for their sessions to end. */
+void consumer_keep_departures(struct consumer_table *table, struct wire_string group_id,
+                              struct coordinator_write *write);
 /* Returns NONE, or why this group cannot have members here.  The group with the empty id only takes
  * commits. */
 enum wire_error consumer_group_check(const struct consumer_table *table,

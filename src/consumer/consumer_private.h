@@ -166,6 +166,7 @@ struct consumer_group {
     struct list_node in_awake;      /* in table->awake */
     uint64_t swept_number;          /* table->sweep_number at the last sweep for deleted topics */
     struct metadata_write *writing; /* the assignment that is being written to the log, or NULL */
+    struct departures *departures;  /* the write for members that have left, or NULL */
     int32_t
         returns; /* static members whose new id is being written; the join phase waits for them */
 };
@@ -357,8 +358,8 @@ void consumer_write_offset_tombstone(const struct consumer_group *group,
 /* Writes the kept metadata unchanged. */
 void consumer_write_kept_metadata(const struct consumer_group *group,
                                   struct wire_batch_writer *batch);
-/* Writes the newest metadata with the present ids of static members.  Returns false and writes
- * nothing when the log is sure to have these ids. */
+/* Writes the newest metadata again, with the present ids of static members and without the members
+ * that are gone.  Returns false and writes nothing when the log is sure to have these ids. */
 bool consumer_write_present_ids(struct consumer_group *group, struct wire_batch_writer *batch);
 void consumer_write_kept_offset(const struct consumer_group *group,
                                 const struct kept_offset *offset, const struct uuid *topic_id,

@@ -327,7 +327,7 @@ void consumer_table_apply(struct consumer_table *table, const uint8_t *data, siz
     wire_record_reader_close(reader);
 }
 
-/* ---- What is kept of the members ---- */
+/* ---- Correcting the stored members ---- */
 
 static bool read_metadata(const struct consumer_text *value, struct arena *arena,
                           struct group_metadata_value_record *record)
@@ -340,11 +340,13 @@ static bool read_metadata(const struct consumer_text *value, struct arena *arena
            group_metadata_value_record_decode(record, version, &cursor);
 }
 
-/* Returns true when a member had another id. */
-static bool take_present_ids(const struct consumer_group *group,
-                             struct group_metadata_value_record *record)
+/* Returns true when a member of the record has another id by now, or is gone.  After a departure
+ * the record names no leader, which makes the next coordinator begin a rebalance. */
+static bool update_ids(const struct consumer_group *group,
+                       struct group_metadata_value_record *record)
 {
     bool has_changed = false;
+    int32_t count = 0;
     for (int32_t i = 0; i < record->members_count; i++) {
         struct wire_string *id = &record->members[i].member_id;
         const struct consumer_member *holder =
@@ -355,11 +357,23 @@ static bool take_present_ids(const struct consumer_group *group,
             record->leader = is_leader ? *id : record->leader;
             has_changed = true;
         }
+        if (consumer_member_find(group, *id) != NULL) {
+            record->members[count++] = record->members[i];
+        }
     }
-    return has_changed;
+    if (count == record->members_count) {
+        return has_changed;
+    }
+    record->members_count = count;
+    record->leader = wire_string_from(NULL);
+    record->protocol = count > 0 ? record->protocol : wire_string_from(NULL);
+    record->current_state_timestamp =
+        group->table->wall_ms; /* offsets of an empty group age from it */
+    return true;
 }
 
-/* A record that is still on its way must not be undone, and may yet fail. */
+/* Begins with the last record that was given to the log, so as not to undo it.  While that record
+ * is not committed it may still fail, so this function then writes even without a change. */
 bool consumer_write_present_ids(struct consumer_group *group, struct wire_batch_writer *batch)
 {
     bool is_unsure = group->sent_value.length >= 0;
@@ -371,7 +385,7 @@ bool consumer_write_present_ids(struct consumer_group *group, struct wire_batch_
     struct group_metadata_value_record record;
     arena_init(&arena, DECODED_BYTES_MAX);
     bool is_needed =
-        read_metadata(newest, &arena, &record) && (take_present_ids(group, &record) || is_unsure);
+        read_metadata(newest, &arena, &record) && (update_ids(group, &record) || is_unsure);
     if (is_needed) {
         add_metadata(group, &record, batch);
     }
@@ -379,7 +393,7 @@ bool consumer_write_present_ids(struct consumer_group *group, struct wire_batch_
     return is_needed;
 }
 
-/* ---- Back to life ---- */
+/* ---- Restoring a group from its record ---- */
 
 static void revive_member(struct consumer_group *group,
                           const struct group_metadata_value_record_member_metadata *kept)
@@ -428,7 +442,7 @@ static bool revive(struct consumer_group *group, const struct group_metadata_val
         group->leader = consumer_member_find(group, record->leader);
         group->state = CONSUMER_GROUP_STABLE;
         if (group->leader == NULL) {
-            consumer_group_rebalance(group); /* the record of a downgrade (migration.c) */
+            consumer_group_rebalance(group); /* after a departure, or a downgrade (migration.c) */
         }
     }
     group->state_since_ms = record->current_state_timestamp >= 0 ? record->current_state_timestamp

@@ -164,10 +164,10 @@ bool consumer_group_drop_if_idle(struct consumer_group *group)
     bool is_idle = !group->is_remembered && group->kept_value.length < 0 &&
                    group->offsets.count == 0 && group->member_count == 0 &&
                    group->promised_by_id.count == 0 && group->writing == NULL &&
-                   group->returns == 0 && list_is_empty(&group->offsets_writes) &&
-                   group->pending_partitions.count == 0 && group->kind == &classic_kind &&
-                   group->modern_kept.count == 0 && !group->journal.is_writing &&
-                   group->state != CONSUMER_GROUP_DEAD;
+                   group->returns == 0 && group->departures == NULL &&
+                   list_is_empty(&group->offsets_writes) && group->pending_partitions.count == 0 &&
+                   group->kind == &classic_kind && group->modern_kept.count == 0 &&
+                   !group->journal.is_writing && group->state != CONSUMER_GROUP_DEAD;
     if (is_idle) {
         consumer_group_free(group);
     }

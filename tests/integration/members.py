@@ -112,7 +112,7 @@ class ClassicMember:
         if synced["error_code"] != REBALANCING:
             succeed(synced["error_code"])
             self.generation, reader = joined["generation_id"], Reader(synced["assignment"][2:])
-            for _ in range(reader.scalar("int32")):
+            for _ in range(reader.scalar("int32") if synced["assignment"] else 0):
                 reader.raw(reader.scalar("int16"))
                 self.owned = sorted(reader.scalar("int32") for _ in range(reader.scalar("int32")))
 

@@ -8,8 +8,19 @@
  *
  * Locality: the shard of the partition.
  */
+#include "base/memory.h"
 #include "consumer/consumer_private.h"
 #include "consumer/modern/modern_private.h"
+#include "wire/batch.h"
+
+/* A record holds all members, so a group has one such write at a time.  Members that leave together
+ * then cost a few records, and not one each. */
+struct departures {
+    struct coordinator_write write;
+    struct consumer_group *group;
+    struct list covered; /* the callers' writes that end with this one */
+    struct list later;   /* the writes that need the next record */
+};
 
 enum wire_error consumer_group_check(const struct consumer_table *table,
                                      struct wire_string group_id)
@@ -100,6 +111,60 @@ enum wire_error consumer_leave(struct consumer_table *table, struct wire_string 
     return error;
 }
 
+static void end_writes(struct list *writes, enum wire_error error)
+{
+    struct list_node *node = NULL;
+    while ((node = list_take_first(writes)) != NULL) {
+        struct coordinator_write *write = container_of(node, struct coordinator_write, node);
+        write->done(write, error);
+    }
+}
+
+/* Ends the covered requests, and begins a write for the later ones if they need one. */
+static void write_next(struct coordinator_write *write, enum wire_error error)
+{
+    struct departures *departures = container_of(write, struct departures, write);
+    struct consumer_group *group = departures->group;
+    struct wire_batch_writer batch;
+    end_writes(&departures->covered, error);
+    list_init_from(&departures->covered, &departures->later);
+    wire_batch_writer_begin(&batch, group->table->wall_ms);
+    if (error == WIRE_ERROR_NONE && !list_is_empty(&departures->covered) &&
+        group->kind == &classic_kind && group->state != CONSUMER_GROUP_DEAD &&
+        consumer_write_present_ids(group, &batch)) {
+        group->table->host.append(group->table->host.owner, wire_batch_writer_finish(&batch),
+                                  write);
+        return;
+    }
+    wire_batch_writer_drop(&batch);
+    end_writes(&departures->covered, error);
+    memory_free(departures);
+    group->departures = NULL;
+    (void)consumer_group_drop_if_idle(group);
+}
+
+void consumer_keep_departures(struct consumer_table *table, struct wire_string group_id,
+                              struct coordinator_write *write)
+{
+    struct consumer_group *group = consumer_group_find(table, group_id);
+    if (group == NULL) {
+        write->done(write, WIRE_ERROR_NONE);
+        return;
+    }
+    bool is_writing = group->departures != NULL;
+    if (!is_writing) {
+        group->departures = memory_allocate(sizeof *group->departures);
+        *group->departures = (struct departures){.write.done = write_next, .group = group};
+        list_init(&group->departures->covered);
+        list_init(&group->departures->later);
+    }
+    list_node_init(&write->node);
+    list_append(&group->departures->later, &write->node);
+    if (!is_writing) {
+        write_next(&group->departures->write, WIRE_ERROR_NONE);
+    }
+}
+
 /* ---- Deadlines ---- */
 
 static bool is_silent(const struct consumer_group *group, const struct consumer_member *member)
@@ -120,7 +185,7 @@ static void end_silent_sessions(struct consumer_group *group)
     }
 }
 
-/* In these states members may still ask for their assignments, or have to. */
+/* Returns true in the states in which members ask for their assignments with SyncGroup. */
 static bool has_generation(const struct consumer_group *group)
 {
     return group->state == CONSUMER_GROUP_COMPLETING_REBALANCE ||

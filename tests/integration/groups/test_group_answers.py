@@ -1,9 +1,13 @@
 """Asks about consumer groups in cases that no client library reaches. The answers must equal Kafka's."""
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 
 from cluster import wait_for
 from messages import Client
-from groups.test_groups import fast_groups
+from groups.test_groups import OFFSETS_TOPIC, fast_groups
+from members import ClassicMember
+from transactional import Brokers, first_error
 
 INCONSISTENT_GROUP_PROTOCOL = 23
 INVALID_GROUP_ID = 24
@@ -85,3 +89,37 @@ def test_a_commit_of_a_generation_needs_its_group(client):
         answer = client.ask("offset_commit", version, group_id="nobody", generation_id_or_member_epoch=1,
                             member_id="m", topics=offsets)
         assert answer["topics"][0]["partitions"][0]["error_code"] == error
+
+
+def test_a_departure_outlasts_the_coordinator(make_cluster):
+    """Unlike in Kafka. The sessions last ten minutes, for which a member that came back would hold up the rebalance."""
+    cluster = fast_groups(make_cluster)
+    staying, *leaving = members = [ClassicMember(Brokers.of(cluster), "readers", "work", 1) for _ in range(4)]
+
+    def join(member):
+        def is_settled():
+            member.beat()
+            group = described()
+            return group["group_state"] == "Stable" and len(group["members"]) == len(members)
+        wait_for(is_settled, "a generation of all members")
+
+    def described():
+        return Brokers.of(cluster).ask(staying.place, "describe_groups", 5, groups=["readers"])["groups"][0]
+
+    def leave(member):
+        return first_error(member.brokers.ask(member.place, "leave_group", 4, group_id="readers", members=[{"member_id": member.id}]))
+
+    with ThreadPoolExecutor(len(members)) as pool:
+        list(pool.map(join, members))
+        assert list(pool.map(leave, leaving)) == [0] * len(leaving)
+    coordinator = cluster.leader_of(OFFSETS_TOPIC)
+    coordinator.kill()
+    group = described()
+    assert (group["group_state"], [each["member_id"] for each in group["members"]]) == ("PreparingRebalance", [staying.id])
+    staying.beat()
+    assert staying.owned == [0]
+    coordinator.start()
+    cluster.wait_until_ready()
+    assert leave(staying) == 0
+    cluster.leader_of(OFFSETS_TOPIC).kill()
+    assert described()["group_state"] == "Empty"

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * api_leave_group.c -- LeaveGroup: removes members that leave, or that an administrator takes out.
+ * The response waits until the log has the departure.
  *
  * Locality: the shard of the request; perform on the coordinator's.
  */
@@ -14,6 +15,7 @@
 struct leave_work {
     struct coordinator_call call; /* first */
     struct leave_group_response response;
+    struct coordinator_write write;
 };
 
 static void respond(struct coordinator_call *call)
@@ -26,19 +28,32 @@ static void respond(struct coordinator_call *call)
     leave_group_respond(call->request, response);
 }
 
+static void written(struct coordinator_write *write, enum wire_error error)
+{
+    coordinator_item_done(&container_of(write, struct leave_work, write)->call.item, error);
+}
+
 static void perform(struct coordinator_item *item, void *table)
 {
     struct leave_work *work = container_of(item, struct leave_work, call.item);
     const struct leave_group_request *body = work->call.body;
     enum wire_error error = consumer_group_check(table, body->group_id);
+    bool has_left = false;
     if (error == WIRE_ERROR_NONE && work->call.request->version < MEMBERS_MIN_VERSION) {
         error = consumer_leave(table, body->group_id, body->member_id, wire_string_from(NULL));
+        has_left = error == WIRE_ERROR_NONE;
     }
     for (int32_t i = 0; error == WIRE_ERROR_NONE && i < body->members_count; i++) {
         work->response.members[i].error_code = (int16_t)consumer_leave(
             table, body->group_id, body->members[i].member_id, body->members[i].group_instance_id);
+        has_left = has_left || work->response.members[i].error_code == WIRE_ERROR_NONE;
     }
-    coordinator_item_done(item, error);
+    if (has_left) {
+        work->write.done = written;
+        consumer_keep_departures(table, body->group_id, &work->write);
+    } else {
+        coordinator_item_done(item, error);
+    }
 }
 
 void api_leave_group(struct request *request, struct leave_group_request *body)
