@@ -67,7 +67,7 @@ CODECS = (
           rows=r"control_key\[\] = .*"),
     Codec("consumer-snapshot", "FORMAT", "consumer/snapshot.c"),
     Codec("consumer-records", r"\w+_(KEY|VALUE)_VERSION", "consumer/records.c", "version_of"),
-    Codec("modern-records", "MODERN_RECORD_VERSION", "consumer/modern/modern_kept.c consumer/modern/modern_records.c",
+    Codec("modern-records", "MODERN_RECORD_VERSION", "consumer/kept.c consumer/modern/modern_records.c",
           enums="modern_record_type modern_member_state"),
     Codec("streams-records", "MODERN_RECORD_VERSION", "consumer/streams/streams_records.c consumer/streams/streams_topology.c",
           enums="streams_record_type"),
@@ -100,7 +100,7 @@ CODECS = (
           "raft_message_kind log_entry_kind replica_snapshot_status"),
 )
 # These write Kafka's formats, are the means of writing, or keep their bytes in memory.
-NO_OWN_FORMAT = ("wire/", "cli/", "base/", "consumer/migration/migration_bytes.c", "log/bytes.h", "admin/view/filtered_view.c")
+NO_OWN_FORMAT = ("wire/", "cli/", "base/", "consumer/modern/migration_bytes.c", "log/bytes.h", "admin/view/filtered_view.c")
 
 WRITES_NUMBER = r"\b(wire_write_(?!raw|splice)\w+|put_uint\d+|put_big_endian|big_endian_put)\("
 WRITES = rf"{WRITES_NUMBER}|\bwire_write_raw\("

@@ -5,6 +5,9 @@ A module is a folder of src that holds sources, such as raft or broker/api.  A r
 subfolders without a row part of the module.  A header whose head has a line "Private: ..." is for its own module, and for
 the sources right above it, which put its parts together.  Any other module needs the header itself in its row.
 
+A file may not declare a function or an object that a later row defines either.  Such a declaration would let the
+linker close a cycle that no include shows.
+
 Every build runs this check first and writes a stamp; tools/check_style runs it, too.
 """
 import argparse
@@ -16,6 +19,9 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 INCLUDE = re.compile(r'\s*#\s*include\s+"([^"]+)"')
 PRIVATE = re.compile(r"^ \* Private: ", re.M)
+# Both rely on clang-format: only declarations and definitions begin in the first column.
+DECLARATION = re.compile(r"^(?:extern [^;(\[]*?(\w+)(?:\[\w*\])?;|(?!static|typedef)\w[^;{}(=/]*?(\w+)\([^;{}]*\);)", re.M)
+DEFINITION = re.compile(r"^(\w[^;{}(=/]*?)(\w+)(?:\([^;{}]*\)\n\{|(?:\[\w*\])? =)", re.M)
 
 Report = collections.abc.Callable[[pathlib.Path, int, str], None]
 
@@ -59,20 +65,35 @@ def objection(root: pathlib.Path, module: str, target: str, layers: dict[str, se
     return None
 
 
+def check_declarations(modules: dict[pathlib.Path, str], rows: list[str], report: Report) -> None:
+    texts = {path: path.read_text() for path in modules}
+    defined_in = {name: modules[path] for path, text in texts.items()
+                  for prefix, name in DEFINITION.findall(text) if "static" not in prefix.split()}
+    for path, text in texts.items():
+        for declaration in DECLARATION.finditer(text):
+            name = declaration.group(1) or declaration.group(2)
+            if name in defined_in and rows.index(defined_in[name]) > rows.index(modules[path]):
+                report(path, text.count("\n", 0, declaration.start()) + 1,
+                       f"{modules[path]} may not declare {name}, which {defined_in[name]} defines above it")
+
+
 def check(root: pathlib.Path, report: Report) -> list[pathlib.Path]:
     """Returns the files that were read."""
     layers = read_layers(root)
     paths = sorted(path for path in (root / "src").rglob("*") if path.suffix in (".c", ".cc", ".h"))
+    modules = {}
     for path in paths:
         module = module_of(str(path.parent.relative_to(root / "src")), layers)
         if module not in layers:
             report(path, 1, f"module {module} is not in the layers block of docs/internals/ARCHITECTURE.md")
             continue
+        modules[path] = module
         for number, line in enumerate(path.read_text().splitlines(), 1):
             include = INCLUDE.match(line)
             problem = objection(root, module, include.group(1), layers) if include else None
             if problem is not None:
                 report(path, number, problem)
+    check_declarations(modules, list(layers), report)
     return paths
 
 

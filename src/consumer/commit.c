@@ -49,28 +49,6 @@ static void kept(struct coordinator_write *write, enum wire_error error)
     respond_all(commit, error);
 }
 
-enum wire_error classic_check_commit(struct consumer_group *group,
-                                     const struct consumer_commit *commit)
-{
-    struct consumer_member *member = NULL;
-    enum wire_error error =
-        consumer_member_check(group, commit->member_id, commit->instance_id, &member);
-    if (error != WIRE_ERROR_NONE) {
-        return error;
-    }
-    if (commit->generation != group->generation) {
-        return WIRE_ERROR_ILLEGAL_GENERATION;
-    }
-    if (commit->is_transactional) {
-        return WIRE_ERROR_NONE; /* the producer's request is no sign of life of the member */
-    }
-    if (group->state == CONSUMER_GROUP_COMPLETING_REBALANCE) {
-        return WIRE_ERROR_REBALANCE_IN_PROGRESS; /* another member may have its partitions by now */
-    }
-    consumer_member_touch(group, member);
-    return WIRE_ERROR_NONE;
-}
-
 /* Checks the member.  group is NULL for the first commit of a group without members. */
 static enum wire_error check(struct consumer_group *group, const struct consumer_commit *commit)
 {

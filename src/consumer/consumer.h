@@ -71,9 +71,8 @@ struct consumer_host {
     void *owner;
 };
 
-struct consumer_table *consumer_table_new(const struct consumer_host *host,
-                                          const struct consumer_limits *limits);
-/* Requires that no request waits: call consumer_table_follow() first if the table led. */
+/* kinds/kind_table.h makes a table.  Requires that no request waits: call consumer_table_follow()
+ * first if the table led. */
 void consumer_table_free(struct consumer_table *table);
 
 /* ---- What is kept ---- */
@@ -126,6 +125,7 @@ struct consumer_joined_member {
     struct wire_bytes metadata;
 };
 
+/* JoinGroup; classic/classic.h has its function, and that of SyncGroup. */
 struct consumer_join {
     struct wire_string group_id;
     struct wire_string member_id;   /* empty: new */
@@ -153,7 +153,6 @@ struct consumer_join {
     struct consumer_joined_member *members; /* for the leader only */
     int32_t member_count;
 };
-void consumer_join(struct consumer_table *table, struct consumer_join *join);
 
 struct consumer_assignment {
     struct wire_string member_id;
@@ -178,19 +177,7 @@ struct consumer_sync {
     struct wire_string response_protocol;
     struct wire_bytes assignment;
 };
-void consumer_sync(struct consumer_table *table, struct consumer_sync *sync);
 
-/* Responds at once. */
-enum wire_error consumer_heartbeat(struct consumer_table *table, struct wire_string group_id,
-                                   struct wire_string member_id, struct wire_string instance_id,
-                                   int32_t generation);
-/* Removes one member at once, by its id, or by its instance id when member_id is empty. */
-enum wire_error consumer_leave(struct consumer_table *table, struct wire_string group_id,
-                               struct wire_string member_id, struct wire_string instance_id);
-/* Writes to the log that members have left a classic group, and then calls write->done, perhaps
- * from inside this call.  Otherwise the next coordinator would wait for their sessions to end. */
-void consumer_keep_departures(struct consumer_table *table, struct wire_string group_id,
-                              struct coordinator_write *write);
 /* Returns NONE, or why this group cannot have members here.  The group with the empty id only takes
  * commits. */
 enum wire_error consumer_group_check(const struct consumer_table *table,
@@ -276,8 +263,6 @@ enum consumer_group_type {
     CONSUMER_TYPE_SHARE,    /* share.h */
     CONSUMER_GROUP_TYPES,
 };
-/* Returns the name in ListGroups. */
-const char *consumer_group_type_name(enum consumer_group_type type);
 
 struct consumer_member_view {
     struct wire_string id;

@@ -15,13 +15,13 @@
 
 #include "base/map.h"
 #include "consumer/consumer.h"
+#include "consumer/hosts.h"
 #include "consumer/kind.h"
-#include "consumer/modern/modern.h"
-#include "consumer/share/share.h"
 
 #define CONSUMER_PROTOCOL_TYPE "consumer"
 #define CONSUMER_MEMBER_ID_PREFIX_BYTES_MAX 200
 #define CONSUMER_MEMBER_ID_BYTES_MAX (CONSUMER_MEMBER_ID_PREFIX_BYTES_MAX + 38)
+#define MODERN_RECORD_VERSION 0 /* of the values in kept.c */
 #define CONSUMER_NEVER_MS INT64_MAX
 /* A member that waits for the response to its first join sends no heartbeats.  After this time it
  * is removed, because its client may be gone. */
@@ -108,9 +108,17 @@ struct topic_offsets {
     struct list offsets;
 };
 
-/* The writes of a group that is not classic (modern_journal.c).  They may outlast its live layer.
- */
-struct modern_journal {
+/* The newest committed record of a key.  One allocation holds the struct, key and value. */
+struct kept_record {
+    int16_t type;
+    struct wire_string name; /* member id or pattern, inside the key */
+    struct wire_bytes value;
+    int32_t key_length;
+    uint8_t bytes[];
+};
+
+/* The writes of a group that is not classic (journal.c).  They may outlast its live layer. */
+struct consumer_journal {
     struct coordinator_write write;
     struct list responses; /* held until the present or the next write ends */
     bool is_writing;
@@ -126,7 +134,7 @@ struct consumer_group {
 
     /* Kept. */
     struct consumer_text kept_value; /* the newest metadata record's value; null: none */
-    struct map modern_kept;          /* key bytes -> struct modern_kept; kept_value outranks them */
+    struct map kept_records;         /* key bytes -> struct kept_record; kept_value outranks them */
     struct map offsets;              /* key bytes -> struct kept_offset */
     struct list pending_offsets;     /* of open transactions, in log order (pending.h) */
     struct map pending_partitions;   /* key bytes -> struct pending_partition */
@@ -138,7 +146,7 @@ struct consumer_group {
     const struct group_kind *kind;
     struct modern_group *modern; /* of consumer groups and share groups; or NULL */
     struct share_group *share;   /* or NULL */
-    struct modern_journal journal;
+    struct consumer_journal journal;
     /* The newest metadata value given to the log; null: it is kept. */
     struct consumer_text sent_value;
     enum consumer_group_state state;
@@ -172,6 +180,7 @@ struct consumer_group {
 };
 
 struct consumer_table {
+    const struct group_kind *const *kinds; /* by enum consumer_group_type */
     struct consumer_host host;
     struct modern_host modern_host;
     struct share_host share_host;
@@ -199,6 +208,16 @@ struct consumer_table {
     uint64_t records_unknown;
 };
 
+static inline const struct group_kind *consumer_classic_kind(const struct consumer_table *table)
+{
+    return table->kinds[CONSUMER_TYPE_CLASSIC];
+}
+
+static inline bool consumer_group_is_classic(const struct consumer_group *group)
+{
+    return group->kind->type == CONSUMER_TYPE_CLASSIC;
+}
+
 /* ---- text.c: bytes of one's own ---- */
 
 struct consumer_text consumer_text_copy(const void *data, int32_t length);
@@ -224,6 +243,10 @@ bool consumer_string_export(struct arena *arena, struct wire_string string,
 
 /* ---- table.c ---- */
 
+/* kinds has a row for each enum consumer_group_type, and must outlive the table. */
+struct consumer_table *consumer_table_with_kinds(const struct group_kind *const *kinds,
+                                                 const struct consumer_host *host,
+                                                 const struct consumer_limits *limits);
 struct consumer_group *consumer_group_find(const struct consumer_table *table,
                                            struct wire_string id);
 struct consumer_group *consumer_group_make(struct consumer_table *table, struct wire_string id);
@@ -232,9 +255,6 @@ struct consumer_group *consumer_group_make(struct consumer_table *table, struct 
 bool consumer_group_drop_if_idle(struct consumer_group *group);
 /* Removes groups that stayed only because a client had deleted their last offsets. */
 void consumer_table_forget_emptied(struct consumer_table *table);
-/* Responds to the waiting classic members with the error, and forgets them all and their
- * generation. */
-void consumer_group_dismiss(struct consumer_group *group, enum wire_error error);
 /* Changes the state; the table of states must allow this. */
 void consumer_group_enter(struct consumer_group *group, enum consumer_group_state state);
 const char *consumer_group_state_name(enum consumer_group_state state);
@@ -254,7 +274,7 @@ void consumer_support_remove(struct map *supported, struct member_protocol *prot
 /* Returns the number of members that offer the protocol. */
 int32_t consumer_support_count(const struct map *supported, struct wire_string name);
 
-/* ---- classic_member.c ---- */
+/* ---- member.c ---- */
 
 struct consumer_member *consumer_member_new(struct consumer_group *group,
                                             const struct consumer_join *join,
@@ -294,56 +314,6 @@ void consumer_promise(struct consumer_group *group, struct wire_string id,
                       int32_t session_timeout_ms);
 void consumer_promised_remove(struct consumer_group *group, struct promised_member *promised);
 
-/* ---- classic_join.c ---- */
-
-struct wire_string consumer_new_member_id(struct consumer_group *group,
-                                          const struct consumer_join *join,
-                                          char text[CONSUMER_MEMBER_ID_BYTES_MAX]);
-void consumer_respond_join(struct consumer_member *member, enum wire_error error);
-void consumer_refuse_join(struct consumer_join *join, enum wire_error error);
-/* Responds to the join of a waiting member with the present generation and its leader. */
-void consumer_respond_generation(struct consumer_group *group, struct consumer_member *member,
-                                 const struct consumer_text *leader);
-void consumer_rebalance_and_wait(struct consumer_group *group, struct consumer_member *member,
-                                 struct consumer_join *join);
-
-/* ---- classic_static_member.c ---- */
-
-/* Replaces the predecessor by a restarted instance with this new id. */
-void consumer_replace_static(struct consumer_group *group, struct consumer_member *predecessor,
-                             struct consumer_join *join, struct wire_string id);
-/* Writes the id of a new static member to the log before the member waits for its generation.  The
- * log may still name a predecessor whose session has ended. */
-void consumer_add_static(struct consumer_group *group, struct consumer_member *member,
-                         struct consumer_join *join);
-
-/* ---- classic_rebalance.c ---- */
-
-/* Starts a rebalance unless the group is preparing one. */
-void consumer_group_rebalance(struct consumer_group *group);
-/* Ends the join phase if all members have joined. */
-void consumer_group_complete_if_joined(struct consumer_group *group);
-void consumer_group_join_phase_is_over(struct consumer_group *group);
-/* Returns true when the members would choose the present protocol again. */
-bool consumer_group_keeps_protocol(const struct consumer_group *group);
-/* Returns true when every member supports the protocol. */
-bool consumer_group_all_support(const struct consumer_group *group, struct wire_string protocol);
-/* Removes a member, and starts a rebalance or completes the join phase that waited for it. */
-void consumer_expel(struct consumer_group *group, struct consumer_member *member);
-
-/* ---- classic_sync.c ---- */
-
-void consumer_respond_syncs(struct consumer_group *group, enum wire_error error);
-void consumer_refuse_sync(struct consumer_sync *sync, enum wire_error error);
-/* Writes the group's present metadata to the log; no request waits for this. */
-void consumer_group_keep_metadata(struct consumer_group *group);
-
-/* ---- classic_sessions.c ---- */
-
-/* Responds to the JoinGroup and the SyncGroup of a member that wait. */
-void consumer_refuse_waiting(struct consumer_member *member, enum wire_error error);
-void consumer_group_check_deadlines(struct consumer_group *group);
-
 /* ---- records.c: what is kept, as records ---- */
 
 struct wire_batch_writer;
@@ -365,8 +335,45 @@ void consumer_write_kept_offset(const struct consumer_group *group,
                                 const struct kept_offset *offset, const struct uuid *topic_id,
                                 struct wire_batch_writer *batch);
 /* Makes the live group from the kept metadata.  Returns false and leaves the group EMPTY when the
- * metadata is invalid. */
+ * metadata is invalid.  The caller begins a rebalance if the group has members but no leader. */
 bool consumer_group_restore(struct consumer_group *group);
+
+/* ---- journal.c ---- */
+
+/* Notes that any record may have become needless.  The next write then looks at all of them. */
+void consumer_journal_note_removal(struct consumer_group *group);
+/* Writes the changes, now or after the present write.  The group may become classic. */
+void consumer_journal_write(struct consumer_group *group);
+/* The same, and calls respond once the log has all changes so far, or has failed. */
+void consumer_journal_respond(struct consumer_group *group,
+                              void (*respond)(void *request, enum wire_error error), void *request);
+
+/* ---- kept.c ---- */
+
+struct wire_record;
+struct wire_writer;
+/* key stands behind the type.  Returns false when no kind of group has such a record. */
+bool kept_record_apply(struct consumer_table *table, int16_t type, struct wire_cursor *key,
+                       const struct wire_record *record);
+void kept_records_clear(struct consumer_group *group);
+/* Initializes key and writes it.  Types whose key has no name ignore the name. */
+void kept_record_write_key(const struct consumer_group *group, int16_t type,
+                           struct wire_string name, struct wire_writer *key);
+const struct kept_record *kept_record_find(const struct consumer_group *group, int16_t type,
+                                           struct wire_string name);
+/* Puts the cursor behind the version of a kept value.  The cursor has failed when there is no such
+ * record, or when its version is unknown. */
+void kept_record_open(const struct consumer_group *group, int16_t type, struct wire_string name,
+                      struct arena *arena, struct wire_cursor *cursor);
+/* Adds a record with this value, unless the log has the same.  Frees the value. */
+void kept_record_write(const struct consumer_group *group, int16_t type, struct wire_string name,
+                       struct wire_writer *value, struct wire_batch_writer *batch);
+/* Writes tombstones for kept records of what is no longer live. */
+void kept_records_write_tombstones(const struct consumer_group *group,
+                                   struct wire_batch_writer *batch);
+/* The same for the records with one name. */
+void kept_records_write_tombstones_of(const struct consumer_group *group, struct wire_string name,
+                                      struct wire_batch_writer *batch);
 
 /* ---- offsets.c ---- */
 
@@ -449,12 +456,5 @@ struct consumer_subscriptions {
 bool consumer_subscriptions_have(struct consumer_subscriptions *subscriptions,
                                  struct wire_string topic);
 void consumer_subscriptions_free(struct consumer_subscriptions *subscriptions);
-
-/* ---- commit.c, progress.c: more operations of classic groups (kind.h) ---- */
-
-enum wire_error classic_check_commit(struct consumer_group *group,
-                                     const struct consumer_commit *commit);
-bool classic_walk_members(const struct consumer_group *group,
-                          const struct consumer_progress_visitor *visitor, void *context);
 
 #endif

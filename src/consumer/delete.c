@@ -9,7 +9,6 @@
  */
 #include "base/memory.h"
 #include "consumer/consumer_private.h"
-#include "consumer/modern/modern_private.h"
 #include "consumer/pending.h"
 #include "wire/batch.h"
 
@@ -48,7 +47,7 @@ static enum wire_error check_offset(struct consumer_subscriptions *subscriptions
 
 static void delete_offsets(struct consumer_group *group, struct consumer_group_delete *deletion)
 {
-    bool is_free = group->member_count == 0 && group->kind == &classic_kind;
+    bool is_free = group->member_count == 0 && consumer_group_is_classic(group);
     if (!group->kind->takes_offsets) {
         respond(deletion, WIRE_ERROR_GROUP_ID_NOT_FOUND);
         return;
@@ -168,7 +167,7 @@ static void delete_group(struct consumer_group *group, struct consumer_group_del
     deletion->group = group;
     deletion->request = request;
     deletion->parts_left = 2; /* the journal and the last write */
-    modern_journal_respond(group, part_ended, deletion);
+    consumer_journal_respond(group, part_ended, deletion);
     consumer_group_enter(group, CONSUMER_GROUP_DEAD);
     write_tombstones(deletion, WIRE_ERROR_NONE);
 }

@@ -1,31 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * kind.c -- lists the kinds of groups, and changes the kind of a group.
+ * kind.c -- finds the kind of a record, and changes the kind of a group.
  *
  * Locality: the shard of the partition.
  */
 #include "base/assert.h"
-#include "consumer/modern/modern_private.h"
+#include "consumer/consumer_private.h"
 
 #include <string.h>
 
-static const struct group_kind *const kinds[CONSUMER_GROUP_TYPES] = {
-    [CONSUMER_TYPE_CLASSIC] = &classic_kind,
-    [CONSUMER_TYPE_CONSUMER] = &modern_kind,
-    [CONSUMER_TYPE_STREAMS] = &streams_kind,
-    [CONSUMER_TYPE_SHARE] = &share_kind,
-};
-
-const char *consumer_group_type_name(enum consumer_group_type type)
-{
-    return kinds[type]->name;
-}
-
-const struct group_kind *group_kind_of_record(int type)
+const struct group_kind *group_kind_of_record(const struct consumer_table *table, int type)
 {
     for (size_t i = 0; i < CONSUMER_GROUP_TYPES; i++) {
-        if (group_kind_has_record(kinds[i], type)) {
-            return kinds[i];
+        if (group_kind_has_record(table->kinds[i], type)) {
+            return table->kinds[i];
         }
     }
     return NULL;
@@ -40,7 +28,7 @@ static void set_kind(struct consumer_group *group, const struct group_kind *kind
 
 void consumer_group_become(struct consumer_group *group, const struct group_kind *kind)
 {
-    require(group->kind == &classic_kind && kind != &classic_kind);
+    require(consumer_group_is_classic(group) && kind->type != CONSUMER_TYPE_CLASSIC);
     set_kind(group, kind);
     group->state = CONSUMER_GROUP_EMPTY;
     consumer_text_set(&group->protocol_type, kind->protocol_type,
@@ -49,9 +37,9 @@ void consumer_group_become(struct consumer_group *group, const struct group_kind
 
 void consumer_group_drop_kind(struct consumer_group *group)
 {
-    if (group->kind != &classic_kind) {
+    if (!consumer_group_is_classic(group)) {
         group->kind->destroy(group);
-        set_kind(group, &classic_kind);
+        set_kind(group, consumer_classic_kind(group->table));
     }
     group->journal.has_changes = false;
 }
@@ -59,19 +47,19 @@ void consumer_group_drop_kind(struct consumer_group *group)
 void consumer_group_delete_kind(struct consumer_group *group)
 {
     consumer_group_drop_kind(group);
-    modern_journal_note_removal(group);
-    modern_journal_write(group);
+    consumer_journal_note_removal(group);
+    consumer_journal_write(group);
 }
 
 /* A change of the kind deletes the records of the old kind in the batch that writes the new ones.
  * Should a log have records of several kinds, every coordinator still chooses the same. */
 static const struct group_kind *kept_kind(const struct consumer_group *group)
 {
-    const struct group_kind *chosen = &classic_kind;
+    const struct group_kind *chosen = consumer_classic_kind(group->table);
     size_t position = 0;
-    const struct modern_kept *kept;
-    while ((kept = map_next(&group->modern_kept, &position)) != NULL) {
-        const struct group_kind *kind = group_kind_of_record(kept->type);
+    const struct kept_record *kept;
+    while ((kept = map_next(&group->kept_records, &position)) != NULL) {
+        const struct group_kind *kind = group_kind_of_record(group->table, kept->type);
         chosen = kind->type > chosen->type ? kind : chosen;
     }
     return chosen;
@@ -81,5 +69,5 @@ bool consumer_group_restore_kind(struct consumer_group *group)
 {
     bool is_classic =
         group->kept_value.length >= 0 || group->table->modern_host.metadata_version == NULL;
-    return (is_classic ? &classic_kind : kept_kind(group))->restore(group);
+    return (is_classic ? consumer_classic_kind(group->table) : kept_kind(group))->restore(group);
 }

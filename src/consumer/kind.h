@@ -4,12 +4,13 @@
  *
  * All kinds share one name space, and the table, offsets, deletion and expiry around them.  A group
  * is classic until consumer_group_become() gives it the live layer of another kind.  The other
- * kinds store themselves through the journal (modern_journal.c) as kept records (modern_kept.c).
+ * kinds store themselves through the journal (journal.c) as kept records (kept.c).
  * While such a group has members, its state is STABLE, and otherwise EMPTY.
  *
- * A new kind is a value of enum consumer_group_type, a struct group_kind and its row in kind.c.
+ * A new kind is a value of enum consumer_group_type, a struct group_kind and its row in
+ * kinds/kind_table.c.  This folder names no kind, and reaches each through its struct group_kind.
  *
- * Private: for this folder alone.
+ * Private: for this folder and the kinds.
  */
 #ifndef CONSUMER_KIND_H
 #define CONSUMER_KIND_H
@@ -17,8 +18,19 @@
 #include "consumer/consumer.h"
 #include "consumer/progress.h"
 
-struct modern_kept;
+struct modern_group;
+struct kept_record;
 struct wire_batch_writer;
+
+/* The requests of classic members in a group of another kind. */
+struct classic_requests {
+    void (*join)(struct modern_group *modern, struct consumer_join *join);
+    void (*sync)(struct modern_group *modern, struct consumer_sync *sync);
+    enum wire_error (*heartbeat)(struct modern_group *modern, struct wire_string member_id,
+                                 struct wire_string instance_id, int32_t generation);
+    enum wire_error (*leave)(struct modern_group *modern, struct wire_string member_id,
+                             struct wire_string instance_id);
+};
 
 struct group_kind {
     enum consumer_group_type type;
@@ -51,6 +63,19 @@ struct group_kind {
     /* Runs in every search for expired groups.  Returns false to keep the group.  May be NULL. */
     bool (*may_expire)(struct consumer_group *group);
 
+    /* ---- Classic members ---- */
+
+    /* Responds to the waiting ones and forgets them all.  Only the classic kind has this. */
+    void (*dismiss)(struct consumer_group *group, enum wire_error error);
+    /* NULL: the kind is classic, or takes no classic members. */
+    const struct classic_requests *classic_requests;
+    /* Makes a group without members classic for a JoinGroup.  NULL when the kind is classic, or
+     * takes no offsets. */
+    void (*downgrade_empty)(struct consumer_group *group);
+    /* Makes the group classic if all its members are, and adds the records that say so.  Returns
+     * false when the group keeps its kind.  May be NULL. */
+    bool (*try_downgrade)(struct consumer_group *group, struct wire_batch_writer *batch);
+
     /* ---- Views ---- */
 
     /* Fills in state, protocol and member_count, which borrow from the group. */
@@ -68,13 +93,8 @@ struct group_kind {
     /* Notes that any record may have changed, because a write has failed. */
     void (*note_all)(struct consumer_group *group);
     /* Returns false when a kept record of one of the kind's types needs a tombstone. */
-    bool (*is_live)(const struct consumer_group *group, const struct modern_kept *kept);
+    bool (*is_live)(const struct consumer_group *group, const struct kept_record *kept);
 };
-
-extern const struct group_kind classic_kind;
-extern const struct group_kind modern_kind;
-extern const struct group_kind streams_kind;
-extern const struct group_kind share_kind;
 
 static inline bool group_kind_has_record(const struct group_kind *kind, int type)
 {
@@ -82,7 +102,7 @@ static inline bool group_kind_has_record(const struct group_kind *kind, int type
 }
 
 /* Returns NULL when no kind keeps records of this type. */
-const struct group_kind *group_kind_of_record(int type);
+const struct group_kind *group_kind_of_record(const struct consumer_table *table, int type);
 
 /* Changes the kind of a classic group without members.  The caller makes the live layer. */
 void consumer_group_become(struct consumer_group *group, const struct group_kind *kind);

@@ -4,7 +4,10 @@ consumer_sources = files(
   'delete.c',
   'describe.c',
   'doubt.c',
+  'journal.c',
+  'kept.c',
   'kind.c',
+  'member.c',
   'offsets.c',
   'pending.c',
   'progress.c',
@@ -16,7 +19,7 @@ consumer_sources = files(
   'table.c',
   'text.c',
 )
-foreach part : ['classic', 'modern', 'migration', 'share', 'streams']
+foreach part : ['classic', 'modern', 'share', 'streams', 'kinds']
   subdir(part)
 endforeach
 subdir('assignor')

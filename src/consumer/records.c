@@ -12,7 +12,6 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "consumer/consumer_private.h"
-#include "consumer/modern/modern_private.h"
 #include "consumer/pending.h"
 #include "wire/batch.h"
 #include "wire/group_metadata_key.h"
@@ -302,7 +301,7 @@ static bool apply_record(struct consumer_table *table, const struct wire_batch *
     if (version >= OFFSET_COMMIT_KEY_VERSION_MIN && version <= OFFSET_COMMIT_KEY_VERSION_MAX) {
         return apply_offset(table, version, &key, batch, record);
     }
-    return modern_kept_apply(table, version, &key, record);
+    return kept_record_apply(table, version, &key, record);
 }
 
 void consumer_table_apply(struct consumer_table *table, const uint8_t *data, size_t length)
@@ -441,9 +440,6 @@ static bool revive(struct consumer_group *group, const struct group_metadata_val
     if (group->member_count > 0) {
         group->leader = consumer_member_find(group, record->leader);
         group->state = CONSUMER_GROUP_STABLE;
-        if (group->leader == NULL) {
-            consumer_group_rebalance(group); /* after a departure, or a downgrade (migration.c) */
-        }
     }
     group->state_since_ms = record->current_state_timestamp >= 0 ? record->current_state_timestamp
                                                                  : group->table->wall_ms;

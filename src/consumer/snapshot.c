@@ -13,7 +13,6 @@
  */
 #include "base/crc32c.h"
 #include "consumer/consumer_private.h"
-#include "consumer/modern/modern_private.h"
 #include "consumer/pending.h"
 #include "wire/batch.h"
 #include "wire/marker.h"
@@ -88,8 +87,8 @@ static void write_pending(const struct consumer_group *group, bool is_overtaken,
 static void write_modern(const struct consumer_group *group, struct snapshot *snapshot)
 {
     size_t position = 0;
-    const struct modern_kept *kept;
-    while ((kept = map_next(&group->modern_kept, &position)) != NULL) {
+    const struct kept_record *kept;
+    while ((kept = map_next(&group->kept_records, &position)) != NULL) {
         wire_batch_writer_add(&snapshot->batch, kept->bytes, kept->key_length, kept->value.data,
                               kept->value.length);
         next_batch_if_full(snapshot);
@@ -118,7 +117,7 @@ static int16_t format_of(const struct consumer_table *table)
     size_t position = 0;
     const struct consumer_group *group;
     while ((group = map_next(&table->groups, &position)) != NULL) {
-        if (group->modern_kept.count > 0) {
+        if (group->kept_records.count > 0) {
             return FORMAT;
         }
     }

@@ -9,7 +9,7 @@
 
 bool consumer_group_tells_subscriptions(const struct consumer_group *group)
 {
-    return group->kind != &classic_kind || consumer_group_uses_consumer_protocol(group);
+    return !consumer_group_is_classic(group) || consumer_group_uses_consumer_protocol(group);
 }
 
 bool consumer_group_uses_consumer_protocol(const struct consumer_group *group)
@@ -62,7 +62,7 @@ bool consumer_subscriptions_have(struct consumer_subscriptions *subscriptions,
                                  struct wire_string topic)
 {
     const struct consumer_group *group = subscriptions->group;
-    if (group->kind != &classic_kind) {
+    if (!consumer_group_is_classic(group)) {
         return group->kind->subscribes(group, topic);
     }
     if (!subscriptions->is_read) {

@@ -20,7 +20,6 @@
  * Locality: the shard of the partition.
  */
 #include "consumer/consumer_private.h"
-#include "consumer/modern/modern_private.h"
 #include "consumer/pending.h"
 #include "redrive/names.h"
 #include "wire/batch.h"
@@ -133,7 +132,7 @@ static bool is_over(const struct sweep *sweep)
     return sweep->left == 0 && group->state == CONSUMER_GROUP_EMPTY &&
            group->promised_by_id.count == 0 && list_is_empty(&group->offsets_writes) &&
            group->pending_partitions.count == 0 &&
-           (group->kept_value.length >= 0 || group->modern_kept.count > 0);
+           (group->kept_value.length >= 0 || group->kept_records.count > 0);
 }
 
 static void sweep_group(struct consumer_group *group, bool is_by_age)

@@ -8,16 +8,17 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "consumer/consumer_private.h"
-#include "consumer/modern/modern_private.h"
 #include "consumer/pending.h"
 
 #include <string.h>
 
-struct consumer_table *consumer_table_new(const struct consumer_host *host,
-                                          const struct consumer_limits *limits)
+struct consumer_table *consumer_table_with_kinds(const struct group_kind *const *kinds,
+                                                 const struct consumer_host *host,
+                                                 const struct consumer_limits *limits)
 {
     require(host->append != NULL && host->unique_id != NULL && host->find_partition != NULL);
     struct consumer_table *table = memory_allocate_zeroed(sizeof *table);
+    table->kinds = kinds;
     table->host = *host;
     table->limits = *limits;
     map_init(&table->groups);
@@ -73,12 +74,21 @@ struct consumer_group *consumer_group_find(const struct consumer_table *table,
     return id.length >= 0 ? map_get_bytes(&table->groups, id.data, (size_t)id.length) : NULL;
 }
 
+enum wire_error consumer_group_check(const struct consumer_table *table,
+                                     struct wire_string group_id)
+{
+    if (!table->leads) {
+        return WIRE_ERROR_NOT_COORDINATOR;
+    }
+    return group_id.length > 0 ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_GROUP_ID;
+}
+
 struct consumer_group *consumer_group_make(struct consumer_table *table, struct wire_string id)
 {
     require(id.length >= 0 && consumer_group_find(table, id) == NULL);
     struct consumer_group *group = memory_allocate_zeroed(sizeof *group);
     group->table = table;
-    group->kind = &classic_kind;
+    group->kind = consumer_classic_kind(table);
     table->type_counts[CONSUMER_TYPE_CLASSIC]++;
     group->id = consumer_text_of(id);
     group->kept_value.length = -1;
@@ -95,7 +105,7 @@ struct consumer_group *consumer_group_make(struct consumer_table *table, struct 
     list_init(&group->pending_offsets);
     map_init(&group->pending_partitions);
     list_init(&group->journal.responses);
-    map_init(&group->modern_kept);
+    map_init(&group->kept_records);
     map_init(&group->offsets);
     map_init(&group->supported);
     map_init(&group->promised_by_id);
@@ -105,33 +115,10 @@ struct consumer_group *consumer_group_make(struct consumer_table *table, struct 
     return group;
 }
 
-void consumer_group_dismiss(struct consumer_group *group, enum wire_error error)
-{
-    consumer_respond_syncs(group, error);
-    list_for_each(&group->members, node)
-    {
-        struct consumer_member *member = container_of(node, struct consumer_member, node);
-        if (member->join != NULL) {
-            consumer_respond_join(member, error);
-        }
-        consumer_member_remove(group, member);
-    }
-    list_for_each(&group->promised, node)
-    {
-        consumer_promised_remove(group, container_of(node, struct promised_member, node));
-    }
-    ensure(group->member_count == 0 && group->promised_by_id.count == 0 && group->leader == NULL);
-    ensure(group->joined_count == 0 && group->member_bytes == 0 && group->supported.count == 0);
-    group->generation = 0;
-    group->is_first_delay = false;
-    consumer_text_free(&group->protocol);
-    consumer_text_free(&group->sent_value);
-}
-
 static void end_life(struct consumer_group *group)
 {
     require(!group->journal.is_writing);
-    consumer_group_dismiss(group, WIRE_ERROR_NOT_COORDINATOR);
+    consumer_classic_kind(group->table)->dismiss(group, WIRE_ERROR_NOT_COORDINATOR);
     consumer_group_drop_kind(group);
     group->state = CONSUMER_GROUP_EMPTY;
     consumer_text_free(&group->protocol_type);
@@ -145,7 +132,7 @@ static void consumer_group_free(struct consumer_group *group)
 {
     end_life(group);
     consumer_offsets_clear(group);
-    modern_kept_clear(group);
+    kept_records_clear(group);
     pending_free(group);
     map_take_bytes(&group->table->groups, group->id.data, (size_t)group->id.length);
     group->table->type_counts[CONSUMER_TYPE_CLASSIC]--;
@@ -166,7 +153,7 @@ bool consumer_group_drop_if_idle(struct consumer_group *group)
                    group->promised_by_id.count == 0 && group->writing == NULL &&
                    group->returns == 0 && group->departures == NULL &&
                    list_is_empty(&group->offsets_writes) && group->pending_partitions.count == 0 &&
-                   group->kind == &classic_kind && group->modern_kept.count == 0 &&
+                   consumer_group_is_classic(group) && group->kept_records.count == 0 &&
                    !group->journal.is_writing && group->state != CONSUMER_GROUP_DEAD;
     if (is_idle) {
         consumer_group_free(group);
@@ -225,9 +212,6 @@ static void begin_life(struct consumer_group *group)
     ensure(group->member_count == 0);
     if (!consumer_group_restore_kind(group)) {
         group->table->records_unknown++;
-    }
-    if (group->member_count > group->table->limits.members_max) {
-        consumer_group_rebalance(group); /* the limit was lowered, so the last member is refused */
     }
 }
 

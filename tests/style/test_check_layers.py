@@ -54,11 +54,24 @@ class CheckLayers(unittest.TestCase):
         self.assertIn("applier.h is private to src/broker/controller", output)
 
     def test_a_subfolder_has_the_row_of_its_module(self) -> None:
-        self.write("src/broker/api/group/api_heartbeat.c", '#include "broker/access/audit.h"\n#include "base/list.h"\n')
+        self.write("src/broker/api/group/api_heartbeat.c", '#include "broker/api/txn/txn_request.h"\n#include "base/list.h"\n')
         self.assertEqual(self.check(), (0, ""))
         self.write("src/broker/api/group/api_heartbeat.c", '#include "broker/broker.h"\n')
         self.write("src/base/list.h", '#include "broker/api/group/group_request.h"\n')
         self.assertEqual(self.check()[1].count("may not include"), 2)
+
+    def test_a_declaration_of_what_a_higher_module_defines_fails(self) -> None:
+        self.write("src/broker/api/api_fetch.c", "const struct kind fetch_kind = {0};\n\n"
+                   "struct part *fetch_part(int index,\n    int count)\n{\n}\n\nstatic void walk(void)\n{\n}\n")
+        declarations = "extern const struct kind fetch_kind;\nstruct part *fetch_part(int index,\n    int count);\n"
+        self.write("src/broker/api/api_fetch.h", declarations)
+        self.write("src/base/list.h", "void walk(void);\n")
+        self.assertEqual(self.check(), (0, ""))
+        self.write("src/base/list.h", declarations)
+        status, output = self.check()
+        self.assertEqual(status, 1)
+        self.assertIn("src/base/list.h:1: base may not declare fetch_kind, which broker/api defines", output)
+        self.assertIn("src/base/list.h:2: base may not declare fetch_part", output)
 
     def test_a_folder_without_a_layer_fails(self) -> None:
         self.write("src/broker/quota/quota.h", "")

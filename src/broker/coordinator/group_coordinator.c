@@ -18,6 +18,7 @@
 #include "broker/state/data_age.h"
 #include "consumer/consumer.h"
 #include "consumer/doubt.h"
+#include "consumer/kinds/kind_table.h"
 #include "consumer/share/share.h"
 #include "replica/frame.h"
 

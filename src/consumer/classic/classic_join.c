@@ -10,8 +10,7 @@
  */
 #include "base/assert.h"
 #include "base/escape.h"
-#include "consumer/consumer_private.h"
-#include "consumer/modern/modern_private.h"
+#include "consumer/classic/classic_private.h"
 
 #include <stdio.h>
 
@@ -310,7 +309,7 @@ static void join_group(struct consumer_group *group, struct consumer_join *join)
         return;
     }
     if (group->modern != NULL && group->state != CONSUMER_GROUP_EMPTY) {
-        migration_join(group->modern, join);
+        group->kind->classic_requests->join(group->modern, join);
         return;
     }
     if (group->modern != NULL && (group->journal.is_writing || group->journal.has_changes)) {
@@ -319,7 +318,7 @@ static void join_group(struct consumer_group *group, struct consumer_join *join)
         return;
     }
     if (group->modern != NULL && join->member_id.length <= 0) {
-        migration_downgrade_empty(group); /* the first member chooses the protocol */
+        group->kind->downgrade_empty(group); /* the first member chooses the protocol */
     }
     if (group->state != CONSUMER_GROUP_DEAD && !has_room(group, join)) {
         turn_away(group, join);

@@ -11,7 +11,7 @@
  * Locality: the shard of the partition.
  */
 #include "base/assert.h"
-#include "consumer/consumer_private.h"
+#include "consumer/classic/classic_private.h"
 
 static int32_t longest_rebalance_timeout(const struct consumer_group *group)
 {

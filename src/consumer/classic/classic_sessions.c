@@ -9,8 +9,7 @@
  * Locality: the shard of the partition.
  */
 #include "base/memory.h"
-#include "consumer/consumer_private.h"
-#include "consumer/modern/modern_private.h"
+#include "consumer/classic/classic_private.h"
 #include "wire/batch.h"
 
 /* A record holds all members, so a group has one such write at a time.  Members that leave together
@@ -21,15 +20,6 @@ struct departures {
     struct list covered; /* the callers' writes that end with this one */
     struct list later;   /* the writes that need the next record */
 };
-
-enum wire_error consumer_group_check(const struct consumer_table *table,
-                                     struct wire_string group_id)
-{
-    if (!table->leads) {
-        return WIRE_ERROR_NOT_COORDINATOR;
-    }
-    return group_id.length > 0 ? WIRE_ERROR_NONE : WIRE_ERROR_INVALID_GROUP_ID;
-}
 
 /* ---- Heartbeat ---- */
 
@@ -48,8 +38,9 @@ enum wire_error consumer_heartbeat(struct consumer_table *table, struct wire_str
     if (group->state == CONSUMER_GROUP_DEAD) {
         return WIRE_ERROR_COORDINATOR_NOT_AVAILABLE;
     }
-    if (group->kind == &modern_kind) {
-        return migration_heartbeat(group->modern, member_id, instance_id, generation);
+    if (group->kind->classic_requests != NULL) {
+        return group->kind->classic_requests->heartbeat(group->modern, member_id, instance_id,
+                                                        generation);
     }
     struct consumer_member *member = NULL;
     error = consumer_member_check(group, member_id, instance_id, &member);
@@ -87,8 +78,8 @@ enum wire_error consumer_leave(struct consumer_table *table, struct wire_string 
     if (error != WIRE_ERROR_NONE || group == NULL) {
         return error != WIRE_ERROR_NONE ? error : WIRE_ERROR_UNKNOWN_MEMBER_ID;
     }
-    if (group->kind == &modern_kind) {
-        return migration_leave(group->modern, member_id, instance_id);
+    if (group->kind->classic_requests != NULL) {
+        return group->kind->classic_requests->leave(group->modern, member_id, instance_id);
     }
     struct promised_member *promised = consumer_promised_find(group, member_id);
     if (promised != NULL) {
@@ -130,7 +121,7 @@ static void write_next(struct coordinator_write *write, enum wire_error error)
     list_init_from(&departures->covered, &departures->later);
     wire_batch_writer_begin(&batch, group->table->wall_ms);
     if (error == WIRE_ERROR_NONE && !list_is_empty(&departures->covered) &&
-        group->kind == &classic_kind && group->state != CONSUMER_GROUP_DEAD &&
+        consumer_group_is_classic(group) && group->state != CONSUMER_GROUP_DEAD &&
         consumer_write_present_ids(group, &batch)) {
         group->table->host.append(group->table->host.owner, wire_batch_writer_finish(&batch),
                                   write);

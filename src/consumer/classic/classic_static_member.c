@@ -11,7 +11,7 @@
  * Locality: the shard of the partition.
  */
 #include "base/memory.h"
-#include "consumer/consumer_private.h"
+#include "consumer/classic/classic_private.h"
 #include "wire/batch.h"
 
 /* The new id of a static member, while the log does not have it yet. */

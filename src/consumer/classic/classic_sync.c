@@ -7,8 +7,7 @@
  */
 #include "base/assert.h"
 #include "base/memory.h"
-#include "consumer/consumer_private.h"
-#include "consumer/modern/modern_private.h"
+#include "consumer/classic/classic_private.h"
 #include "wire/batch.h"
 
 struct metadata_write {
@@ -180,8 +179,8 @@ void consumer_sync(struct consumer_table *table, struct consumer_sync *sync)
     enum wire_error error = consumer_group_check(table, sync->group_id);
     struct consumer_group *group =
         error == WIRE_ERROR_NONE ? consumer_group_find(table, sync->group_id) : NULL;
-    if (group != NULL && group->kind == &modern_kind) {
-        migration_sync(group->modern, sync);
+    if (group != NULL && group->kind->classic_requests != NULL) {
+        group->kind->classic_requests->sync(group->modern, sync);
         return;
     }
     struct consumer_member *member = NULL;

@@ -2,7 +2,6 @@
 consumer_sources += files(
   'classic_join.c',
   'classic_kind.c',
-  'classic_member.c',
   'classic_rebalance.c',
   'classic_sessions.c',
   'classic_static_member.c',

@@ -1,12 +1,14 @@
-# Groups of the consumer protocol (KIP-848).
+# Groups of the consumer protocol (KIP-848), and their changes from and to the classic protocol.
 consumer_sources += files(
+  'migration.c',
+  'migration_bytes.c',
+  'migration_requests.c',
   'modern_describe.c',
   'modern_fencing.c',
   'modern_group.c',
   'modern_heartbeat.c',
   'modern_job.c',
   'modern_journal.c',
-  'modern_kept.c',
   'modern_member.c',
   'modern_partitions.c',
   'modern_reconcile.c',

@@ -99,7 +99,7 @@ enum wire_error modern_describe_kind(const struct consumer_table *table,
     const struct consumer_group *group = consumer_group_find(table, group_id);
     if (group == NULL || group->kind != kind) {
         view->error_message = group == NULL ? "The group does not exist."
-                              : group->kind == &classic_kind
+                              : consumer_group_is_classic(group)
                                   ? "The group uses the classic protocol."
                                   : "The group has another type.";
         return WIRE_ERROR_GROUP_ID_NOT_FOUND;
@@ -161,6 +161,41 @@ bool modern_view_members(const struct consumer_group *group, struct arena *arena
         if (view->members == NULL || !view_member(modern_host_of(modern), modern_member_at(node),
                                                   arena, &view->members[view->member_count++])) {
             return false;
+        }
+    }
+    return true;
+}
+
+struct consumer_reader modern_member_reader(const struct consumer_table *table,
+                                            const struct modern_member *member)
+{
+    return (struct consumer_reader){
+        .id = consumer_text_view(&member->id),
+        .client_id = consumer_text_view(&member->client_id),
+        .client_host = consumer_text_view(&member->client_host),
+        .heard_ms = table->wall_ms - (table->now_ms - member->heard_ms),
+    };
+}
+
+bool modern_walk_members(const struct consumer_group *group,
+                         const struct consumer_progress_visitor *visitor, void *context)
+{
+    const struct modern_group *modern = group->modern;
+    const struct modern_host *host = modern_host_of(modern);
+    list_for_each(&modern->members, node)
+    {
+        const struct modern_member *member = modern_member_at(node);
+        const struct consumer_reader reader = modern_member_reader(group->table, member);
+        if (!visitor->member(context, &reader)) {
+            return false;
+        }
+        for (uint32_t i = 0; i < member->assigned.count; i++) {
+            const struct modern_partition *partition = &member->assigned.items[i];
+            struct modern_topic topic;
+            if (host->topic_by_id(host->owner, &partition->topic_id, &topic) &&
+                !visitor->assigned(context, topic.name, partition->index)) {
+                return false;
+            }
         }
     }
     return true;

@@ -4,7 +4,7 @@
  *
  * Locality: the shard of the partition.
  */
-#include "consumer/streams/streams_private.h"
+#include "consumer/modern/modern_private.h"
 
 static enum wire_error wrong_epoch(const struct modern_member *member)
 {
@@ -28,7 +28,7 @@ static bool has_owned_since(const struct modern_group *modern, const struct mode
         }
         const struct modern_partition *held =
             modern->streams != NULL
-                ? streams_task_reading(modern, member, offset->topic, offset->partition)
+                ? modern->steps->task_reading(modern, member, offset->topic, offset->partition)
                 : modern_member_holds(member, &partition);
         if (held == NULL || held->epoch > commit->generation) {
             return false;

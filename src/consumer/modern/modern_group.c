@@ -6,7 +6,7 @@
  */
 #include "base/assert.h"
 #include "base/memory.h"
-#include "consumer/streams/streams_private.h"
+#include "consumer/modern/modern_private.h"
 
 void modern_set_host(struct consumer_table *table, const struct modern_host *host)
 {
@@ -58,7 +58,9 @@ void modern_group_free(struct consumer_group *group)
     {
         modern_member_remove(modern, modern_member_at(node));
     }
-    streams_group_free(modern);
+    if (modern->streams != NULL) {
+        modern->steps->group_free(modern);
+    }
     ensure(modern->owners.count == 0 && modern->names.count == 0 && modern->bytes == 0);
     group->journal.has_removals |= !list_is_empty(&modern->departed);
     modern_journal_forget_departures(modern);
@@ -85,6 +87,15 @@ static bool subscribes(const struct consumer_group *group, struct wire_string to
     return map_get_bytes(&group->modern->names, topic.data, (size_t)topic.length) != NULL;
 }
 
+static bool try_downgrade(struct consumer_group *group, struct wire_batch_writer *batch)
+{
+    bool may_downgrade = migration_may_downgrade(group->modern);
+    if (may_downgrade) {
+        migration_downgrade(group, batch);
+    }
+    return may_downgrade;
+}
+
 const struct group_kind modern_kind = {
     .type = CONSUMER_TYPE_CONSUMER,
     .name = "consumer",
@@ -99,6 +110,9 @@ const struct group_kind modern_kind = {
     .check_deadlines = modern_check_deadlines,
     .check_commit = check_commit,
     .subscribes = subscribes,
+    .classic_requests = &migration_requests,
+    .downgrade_empty = migration_downgrade_empty,
+    .try_downgrade = try_downgrade,
     .view_head = modern_view_head,
     .view_members = modern_view_members,
     .walk_members = modern_walk_members,

@@ -136,7 +136,7 @@ static bool find_group(struct consumer_table *table, struct beat *beat)
         return refuse(request, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE, NULL);
     }
     const struct group_kind *kind = beat->variant != NULL ? beat->variant->kind : &modern_kind;
-    if (group != NULL && group->kind != kind && group->kind != &classic_kind) {
+    if (group != NULL && group->kind != kind && !consumer_group_is_classic(group)) {
         return refuse(request, WIRE_ERROR_GROUP_ID_NOT_FOUND,
                       kind == &modern_kind ? MODERN_OTHER_KIND : "The group has another type.");
     }
@@ -485,6 +485,6 @@ void modern_heartbeat_as(struct consumer_table *table, struct modern_heartbeat *
     if (beat.group == NULL || consumer_group_drop_if_idle(beat.group)) {
         modern_heartbeat_respond(heartbeat, WIRE_ERROR_NONE);
     } else {
-        modern_journal_respond(beat.group, modern_heartbeat_respond, heartbeat);
+        consumer_journal_respond(beat.group, modern_heartbeat_respond, heartbeat);
     }
 }

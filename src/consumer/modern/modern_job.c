@@ -10,7 +10,7 @@
  */
 #include "base/assert.h"
 #include "base/memory.h"
-#include "consumer/streams/streams_private.h"
+#include "consumer/modern/modern_private.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -40,6 +40,7 @@ struct modern_job {
     size_t size;                       /* partitions plus subscriptions */
     struct map by_pattern;       /* text -> an assignor_member that subscribes to nothing else */
     struct streams_job *streams; /* runs in place of assignor; or NULL */
+    const struct streams_steps *steps; /* set with streams */
 };
 
 /* ---- The input ---- */
@@ -200,7 +201,8 @@ static struct modern_job *make_job(struct modern_group *modern)
                                        .is_in_rack = modern->ignores_racks ? NULL : is_in_rack,
                                        .context = job};
     if (modern->streams != NULL) {
-        job->streams = streams_job_new(modern, &job->arena, &job->size);
+        job->steps = modern->steps;
+        job->streams = modern->steps->job_new(modern, &job->arena, &job->size);
     }
     return job;
 }
@@ -210,7 +212,7 @@ static struct modern_job *make_job(struct modern_group *modern)
 void modern_job_run(struct modern_job *job)
 {
     if (job->streams != NULL) {
-        streams_job_run(job->streams, job->targets);
+        job->steps->job_run(job->streams, job->targets);
         return;
     }
     assignor_run(job->assignor, &job->input);
@@ -279,7 +281,7 @@ bool modern_job_finish(struct modern_group *modern)
         struct modern_member *member =
             modern_member_predecessor(modern, described->id, described->instance_id);
         if (member != NULL && job->streams != NULL) {
-            streams_job_adapt(job->streams, i, member, &job->targets[i]);
+            modern->steps->job_adapt(job->streams, i, member, &job->targets[i]);
         }
         if (member != NULL && !modern_partitions_equal(&member->target, &job->targets[i])) {
             modern_journal_note(modern, member, MODERN_RECORD_TARGET);

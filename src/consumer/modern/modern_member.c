@@ -7,7 +7,7 @@
  */
 #include "base/assert.h"
 #include "base/memory.h"
-#include "consumer/streams/streams_private.h"
+#include "consumer/modern/modern_private.h"
 
 #define RECORDS_PER_MEMBER 4 /* with that of its pattern */
 #define RECORD_HEAD_BYTES 48
@@ -253,7 +253,9 @@ void modern_member_remove(struct modern_group *modern, struct modern_member *mem
         modern->target_ms = group->table->wall_ms;
         modern->next_target_ms = 0;
     }
-    streams_member_free(modern, member);
+    if (member->streams != NULL) {
+        modern->steps->member_free(modern, member);
+    }
     modern_partitions_free(&member->target);
     consumer_support_remove(&modern->supported, member->protocols, member->protocol_count);
     consumer_protocols_free(member->protocols, member->protocol_count);

@@ -13,10 +13,10 @@
 #ifndef CONSUMER_MODERN_MODERN_PRIVATE_H
 #define CONSUMER_MODERN_MODERN_PRIVATE_H
 
-#include "consumer/consumer_private.h"
+#include "consumer/classic/classic_private.h"
+#include "consumer/modern/modern.h"
 
 #define MODERN_EPOCH_FIRST 1 /* of a group that never had a member */
-#define MODERN_RECORD_VERSION 0
 #define MODERN_DECODED_BYTES_MAX (256u << 20)
 /* A member that waits for partitions or for the next target asks again after this time. */
 #define MODERN_WAITING_INTERVAL_MS 500
@@ -24,8 +24,6 @@
 #define MODERN_OTHER_KIND "The group is not a consumer group."
 
 struct modern_target_record;
-struct wire_record;
-struct wire_writer;
 
 /* Kafka's numbers, with which the keys of records begin. */
 enum modern_record_type {
@@ -131,9 +129,32 @@ struct modern_profile {
     int32_t protocol_count;
 };
 
+/* The steps in which a streams group differs.  streams_private.h describes their functions. */
+struct streams_job;
+struct streams_steps {
+    void (*follow_topics)(struct modern_group *modern, uint64_t hash);
+    bool (*task_is_taken)(const struct modern_group *modern, const struct modern_member *member,
+                          const struct modern_partition *task);
+    bool (*task_is_promoted)(const struct modern_partition *task,
+                             const struct modern_partitions *set);
+    void (*change_roles)(const struct modern_member *member, struct modern_partitions *assigned,
+                         const struct modern_partitions *revoking);
+    const struct modern_partition *(*task_reading)(const struct modern_group *modern,
+                                                   const struct modern_member *member,
+                                                   struct wire_string topic, int32_t partition);
+    struct streams_job *(*job_new)(const struct modern_group *modern, struct arena *arena,
+                                   size_t *size);
+    void (*job_run)(const struct streams_job *job, struct modern_partitions *targets);
+    void (*job_adapt)(const struct streams_job *job, int32_t index,
+                      const struct modern_member *member, struct modern_partitions *target);
+    void (*member_free)(struct modern_group *modern, struct modern_member *member);
+    void (*group_free)(struct modern_group *modern);
+};
+
 struct modern_group {
     struct consumer_group *group;
-    struct streams_group *streams; /* NULL: no streams group */
+    struct streams_group *streams;     /* NULL: no streams group */
+    const struct streams_steps *steps; /* set with streams */
     int32_t epoch;
     int32_t target_epoch;
     int64_t target_ms;      /* wall clock: the last assignment, or the leave of the last member */
@@ -164,15 +185,6 @@ struct modern_group {
 struct modern_departure {
     struct list_node node;
     struct consumer_text id;
-};
-
-/* The newest committed record of a key.  One allocation holds the struct, key and value. */
-struct modern_kept {
-    int16_t type;
-    struct wire_string name; /* member id or pattern, inside the key */
-    struct wire_bytes value;
-    int32_t key_length;
-    uint8_t bytes[];
 };
 
 static inline struct modern_member *modern_member_at(struct list_node *node)
@@ -261,6 +273,8 @@ const struct modern_partition *modern_member_holds(const struct modern_member *m
 void modern_member_remove(struct modern_group *modern, struct modern_member *member);
 
 /* ---- modern_group.c ---- */
+
+extern const struct group_kind modern_kind;
 
 /* Gives a classic group the kind, and a live layer without members. */
 struct modern_group *modern_group_new(struct consumer_group *group, const struct group_kind *kind);
@@ -360,47 +374,16 @@ void modern_journal_note(struct modern_group *modern, struct modern_member *memb
                          enum modern_record_type type);
 /* Notes that any record may have changed or become needless. */
 void modern_journal_note_all(struct consumer_group *group);
-/* Notes that any record may have become needless.  The next write then looks at all of them. */
-void modern_journal_note_removal(struct consumer_group *group);
 /* Notes that the present id of the member goes. */
 void modern_journal_note_departure(struct modern_group *modern, const struct modern_member *member);
 void modern_journal_forget_departures(struct modern_group *modern);
-/* Writes the changes, now or after the present write.  The group may become classic. */
-void modern_journal_write(struct consumer_group *group);
-/* The same, and calls respond once the log has all changes so far, or has failed. */
-void modern_journal_respond(struct consumer_group *group,
-                            void (*respond)(void *request, enum wire_error error), void *request);
-
-/* ---- modern_kept.c ---- */
-
-/* key stands behind the type.  Returns false when no kind of group has such a record. */
-bool modern_kept_apply(struct consumer_table *table, int16_t type, struct wire_cursor *key,
-                       const struct wire_record *record);
-void modern_kept_clear(struct consumer_group *group);
-/* Initializes key and writes it.  Types whose key has no name ignore the name. */
-void modern_write_key(const struct consumer_group *group, int16_t type, struct wire_string name,
-                      struct wire_writer *key);
-const struct modern_kept *modern_kept_find(const struct consumer_group *group, int16_t type,
-                                           struct wire_string name);
-/* Puts the cursor behind the version of a kept value.  The cursor has failed when there is no such
- * record, or when its version is unknown. */
-void modern_kept_open(const struct consumer_group *group, int16_t type, struct wire_string name,
-                      struct arena *arena, struct wire_cursor *cursor);
-/* Adds a record with this value, unless the log has the same.  Frees the value. */
-void modern_kept_write(const struct consumer_group *group, int16_t type, struct wire_string name,
-                       struct wire_writer *value, struct wire_batch_writer *batch);
-/* Writes tombstones for kept records of what is no longer live. */
-void modern_write_tombstones(const struct consumer_group *group, struct wire_batch_writer *batch);
-/* The same for the records with one name. */
-void modern_write_tombstones_of(const struct consumer_group *group, struct wire_string name,
-                                struct wire_batch_writer *batch);
 
 /* ---- modern_records.c, modern_restore.c: operations of kind.h ---- */
 
 void modern_write_changes(struct consumer_group *group, struct wire_batch_writer *batch);
 /* Writes the tombstones of departed members, and forgets these members. */
 void modern_write_departures(struct modern_group *modern, struct wire_batch_writer *batch);
-bool modern_is_live(const struct consumer_group *group, const struct modern_kept *kept);
+bool modern_is_live(const struct consumer_group *group, const struct kept_record *kept);
 bool modern_group_restore(struct consumer_group *group);
 /* The last step of a restore.  A group that is not whole gets a new epoch. */
 void modern_group_end_restore(struct consumer_group *group, bool is_whole);
@@ -409,7 +392,7 @@ void modern_encode_target(const struct modern_member *member, struct arena *aren
                           struct wire_writer *value);
 void modern_restore_target(struct modern_member *member, const struct modern_target_record *target);
 
-/* ---- modern_describe.c, progress.c: operations of kind.h ---- */
+/* ---- modern_describe.c: operations of kind.h ---- */
 
 /* Does as modern_describe() for a kind that has the live layer of a modern group. */
 enum wire_error modern_describe_kind(const struct consumer_table *table,
@@ -456,11 +439,6 @@ struct consumer_text migration_write_assignment(const struct modern_host *host,
 
 /* ---- migration_requests.c ---- */
 
-void migration_join(struct modern_group *modern, struct consumer_join *join);
-void migration_sync(struct modern_group *modern, struct consumer_sync *sync);
-enum wire_error migration_heartbeat(struct modern_group *modern, struct wire_string member_id,
-                                    struct wire_string instance_id, int32_t generation);
-enum wire_error migration_leave(struct modern_group *modern, struct wire_string member_id,
-                                struct wire_string instance_id);
+extern const struct classic_requests migration_requests;
 
 #endif

@@ -8,7 +8,7 @@
  *
  * Locality: the shard of the partition.
  */
-#include "consumer/streams/streams_private.h"
+#include "consumer/modern/modern_private.h"
 
 /* A client that says nothing still owns what it owned. */
 static bool owns_any(const struct modern_partitions *owned, const struct modern_partitions *set)
@@ -35,7 +35,7 @@ static bool is_taken(const struct modern_group *modern, const struct modern_memb
                      const struct modern_partition *partition)
 {
     if (modern->streams != NULL) {
-        return streams_task_is_taken(modern, member, partition);
+        return modern->steps->task_is_taken(modern, member, partition);
     }
     const void *owner = map_get_bytes(&modern->owners, partition, MODERN_PARTITION_KEY_BYTES);
     const struct modern_host *host = modern_host_of(modern);
@@ -67,7 +67,8 @@ static void split(const struct modern_group *modern, const struct modern_member 
         const struct modern_partition *partition = &member->assigned.items[i];
         bool stays = modern_partitions_find(&member->target, partition) != NULL &&
                      modern_member_wants(modern, member, partition);
-        stays |= modern->streams != NULL && streams_task_is_promoted(partition, &member->target);
+        stays |=
+            modern->streams != NULL && modern->steps->task_is_promoted(partition, &member->target);
         modern_partitions_add(stays ? staying : going, *partition);
     }
     modern_partitions_sort(going);
@@ -119,7 +120,7 @@ bool modern_reconcile(struct modern_group *modern, struct modern_member *member,
         member->epoch = modern->target_epoch;
     }
     if (modern->streams != NULL) {
-        streams_change_roles(member, &assigned, &revoking);
+        modern->steps->change_roles(member, &assigned, &revoking);
     }
     bool has_changed = !modern_partitions_equal(&member->assigned, &assigned);
     modern_member_hold(modern, member, assigned, revoking);

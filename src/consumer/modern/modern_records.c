@@ -32,7 +32,7 @@ static struct wire_writer *begin_value(struct encoder *encoder)
 static void add(struct encoder *encoder, enum modern_record_type type,
                 const struct consumer_text *name)
 {
-    modern_kept_write(encoder->modern->group, (int16_t)type, consumer_text_view(name),
+    kept_record_write(encoder->modern->group, (int16_t)type, consumer_text_view(name),
                       &encoder->value, encoder->batch);
     arena_reset(&encoder->arena);
 }
@@ -188,7 +188,7 @@ void modern_write_changes(struct consumer_group *group, struct wire_batch_writer
     arena_free(&encoder.arena);
 }
 
-bool modern_is_live(const struct consumer_group *group, const struct modern_kept *kept)
+bool modern_is_live(const struct consumer_group *group, const struct kept_record *kept)
 {
     if ((group->kind->group_keys >> kept->type & 1) != 0) {
         return true;
@@ -204,7 +204,7 @@ void modern_write_departures(struct modern_group *modern, struct wire_batch_writ
     {
         const struct modern_departure *gone = container_of(node, struct modern_departure, node);
         if (!modern->group->journal.has_removals) { /* otherwise the batch has all tombstones */
-            modern_write_tombstones_of(modern->group, consumer_text_view(&gone->id), batch);
+            kept_records_write_tombstones_of(modern->group, consumer_text_view(&gone->id), batch);
         }
     }
     modern_journal_forget_departures(modern);

@@ -25,7 +25,7 @@ struct decoder {
 static struct wire_cursor *open_value(struct decoder *decoder, enum modern_record_type type,
                                       struct wire_string name)
 {
-    modern_kept_open(decoder->modern->group, (int16_t)type, name, &decoder->arena, &decoder->value);
+    kept_record_open(decoder->modern->group, (int16_t)type, name, &decoder->arena, &decoder->value);
     return &decoder->value;
 }
 
@@ -175,8 +175,8 @@ static bool restore_members(struct decoder *decoder)
 {
     bool is_whole = true;
     size_t position = 0;
-    const struct modern_kept *kept;
-    while ((kept = map_next(&decoder->modern->group->modern_kept, &position)) != NULL) {
+    const struct kept_record *kept;
+    while ((kept = map_next(&decoder->modern->group->kept_records, &position)) != NULL) {
         if (kept->type == MODERN_RECORD_MEMBER) {
             is_whole &= restore_member(decoder, kept->name);
         }

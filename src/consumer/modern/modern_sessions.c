@@ -84,5 +84,5 @@ void modern_check_deadlines(struct consumer_group *group)
     }
     modern_update_epoch(modern);
     group->journal.has_changes |= migration_may_downgrade(modern);
-    modern_journal_write(group);
+    consumer_journal_write(group);
 }

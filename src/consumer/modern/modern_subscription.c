@@ -143,7 +143,7 @@ static void release_pattern(struct modern_group *modern, struct modern_pattern *
         (void)modern_names_set(modern, &pattern->topics, NULL, 0);
         consumer_text_free(&pattern->text);
         memory_free(pattern);
-        modern_journal_note_removal(modern->group);
+        consumer_journal_note_removal(modern->group);
     }
 }
 

@@ -7,7 +7,7 @@
  *
  * Locality: the shard of the partition.
  */
-#include "consumer/streams/streams_private.h"
+#include "consumer/modern/modern_private.h"
 
 /* ---- The epoch ---- */
 
@@ -75,7 +75,7 @@ void modern_update_epoch(struct modern_group *modern)
     if (version != 0 && (modern->is_outdated || version != modern->metadata_version)) {
         uint64_t hash = hash_topics(modern);
         if (modern->streams != NULL) {
-            streams_follow_topics(modern, hash);
+            modern->steps->follow_topics(modern, hash);
         }
         modern->is_outdated |= hash != modern->metadata_hash;
         modern->metadata_hash = hash;

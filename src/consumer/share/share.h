@@ -38,13 +38,6 @@ struct share_task {
 /* Ends a task, perhaps from inside start_task.  The group goes on at its next tick. */
 void share_task_return(struct share_task *task);
 
-struct share_host {
-    void (*start_task)(void *owner, struct share_task *task);
-    /* The host must not touch the task afterwards. */
-    void (*cancel_task)(void *owner, struct share_task *task);
-    void *owner;
-};
-
 /* Call this once after modern_set_host().  Without it, the table only keeps the records. */
 void share_set_host(struct consumer_table *table, const struct share_host *host);
 

@@ -33,7 +33,7 @@ static void note_all(struct consumer_group *group)
 /* Returns true when the group only waits for the tombstones of its last life. */
 static bool is_vacant(const struct consumer_group *group)
 {
-    return group->kind == &classic_kind && group->kept_value.length < 0 &&
+    return consumer_group_is_classic(group) && group->kept_value.length < 0 &&
            group->sent_value.length < 0 && group->offsets.count == 0 && group->member_count == 0 &&
            group->promised_by_id.count == 0 && group->pending_partitions.count == 0 &&
            list_is_empty(&group->offsets_writes);
@@ -91,7 +91,7 @@ static void check_deadlines(struct consumer_group *group)
     modern_check_deadlines(group);
     if (modern_metadata_version(group->table) != 0) {
         share_advance_topics(group);
-        modern_journal_write(group);
+        consumer_journal_write(group);
     }
     share_check_waiters(group);
 }

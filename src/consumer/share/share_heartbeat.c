@@ -142,5 +142,5 @@ void share_heartbeat(struct consumer_table *table, struct modern_heartbeat *hear
         return;
     }
     serve(group, heartbeat);
-    modern_journal_respond(group, modern_heartbeat_respond, heartbeat);
+    consumer_journal_respond(group, modern_heartbeat_respond, heartbeat);
 }

@@ -75,7 +75,7 @@ static void await_deletions(struct consumer_group *group,
                               .request = request};
     list_append(&group->share->waiters, &waiter->node);
     consumer_group_wake_at(group, group->table->now_ms);
-    modern_journal_write(group);
+    consumer_journal_write(group);
 }
 
 void share_check_waiters(struct consumer_group *group)
@@ -97,7 +97,7 @@ void share_check_waiters(struct consumer_group *group)
     {
         struct waiter *waiter = container_of(node, struct waiter, node);
         if (is_over) {
-            modern_journal_respond(group, waiter->respond, waiter->request);
+            consumer_journal_respond(group, waiter->respond, waiter->request);
         } else {
             waiter->respond(waiter->request, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
         }
@@ -192,7 +192,7 @@ void share_claim_partitions(struct consumer_table *table, struct share_change *c
             share_note_topics(group);
         }
     }
-    modern_journal_respond(group, respond_change, change);
+    consumer_journal_respond(group, respond_change, change);
 }
 
 void share_delete_topics(struct consumer_table *table, struct share_change *change)

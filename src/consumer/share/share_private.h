@@ -11,6 +11,7 @@
 #define CONSUMER_SHARE_SHARE_PRIVATE_H
 
 #include "consumer/modern/modern_private.h"
+#include "consumer/share/share.h"
 
 #define SHARE_RECORD_VERSION 0
 #define SHARE_OTHER_KIND "The group is not a share group."
@@ -56,6 +57,8 @@ struct share_group {
     bool has_work;             /* some topic may need a task */
     bool has_unwritten_topics;
 };
+
+extern const struct group_kind share_kind;
 
 /* ---- share_group.c ---- */
 

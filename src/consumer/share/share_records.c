@@ -33,7 +33,7 @@ static struct wire_writer *begin_value(struct encoder *encoder)
 
 static void add(struct encoder *encoder, enum share_record_type type, struct wire_string name)
 {
-    modern_kept_write(encoder->group, (int16_t)type, name, &encoder->value, encoder->batch);
+    kept_record_write(encoder->group, (int16_t)type, name, &encoder->value, encoder->batch);
     arena_reset(&encoder->arena);
 }
 
@@ -153,7 +153,7 @@ static void encode_topics(struct encoder *encoder)
 
 bool share_topics_are_kept(const struct consumer_group *group)
 {
-    const struct modern_kept *kept = modern_kept_find(group, SHARE_RECORD_TOPICS, nameless);
+    const struct kept_record *kept = kept_record_find(group, SHARE_RECORD_TOPICS, nameless);
     if (kept == NULL || group->share->has_unwritten_topics) {
         return false;
     }

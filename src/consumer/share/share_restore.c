@@ -28,7 +28,7 @@ struct decoder {
 static struct wire_cursor *open_value(struct decoder *decoder, enum share_record_type type,
                                       struct wire_string name)
 {
-    modern_kept_open(decoder->group, (int16_t)type, name, &decoder->arena, &decoder->value);
+    kept_record_open(decoder->group, (int16_t)type, name, &decoder->arena, &decoder->value);
     return &decoder->value;
 }
 
@@ -80,8 +80,8 @@ static bool restore_members(struct decoder *decoder)
 {
     bool is_whole = true;
     size_t position = 0;
-    const struct modern_kept *kept;
-    while ((kept = map_next(&decoder->group->modern_kept, &position)) != NULL) {
+    const struct kept_record *kept;
+    while ((kept = map_next(&decoder->group->kept_records, &position)) != NULL) {
         if (kept->type == SHARE_RECORD_MEMBER) {
             is_whole &= restore_member(decoder, kept->name);
         }

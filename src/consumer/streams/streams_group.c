@@ -22,6 +22,7 @@ void streams_set_topology(struct modern_group *modern, struct streams_topology *
     struct streams_group *streams = modern->streams;
     if (streams == NULL) {
         streams = modern->streams = memory_allocate_zeroed(sizeof *streams);
+        modern->steps = &streams_steps;
         streams->stopper.length = -1;
     } else {
         modern->bytes -= (size_t)streams->topology->value.length;
@@ -44,13 +45,11 @@ void streams_set_topology(struct modern_group *modern, struct streams_topology *
 void streams_group_free(struct modern_group *modern)
 {
     struct streams_group *streams = modern->streams;
-    if (streams != NULL) {
-        (void)modern_names_set(modern, &streams->names, NULL, 0);
-        modern->bytes -= (size_t)streams->topology->value.length;
-        streams_topology_free(streams->topology);
-        consumer_text_free(&streams->stopper);
-        memory_free(streams);
-    }
+    (void)modern_names_set(modern, &streams->names, NULL, 0);
+    modern->bytes -= (size_t)streams->topology->value.length;
+    streams_topology_free(streams->topology);
+    consumer_text_free(&streams->stopper);
+    memory_free(streams);
 }
 
 void streams_follow_topics(struct modern_group *modern, uint64_t hash)
@@ -203,9 +202,6 @@ void streams_member_update(struct modern_group *modern, struct modern_member *me
 void streams_member_free(struct modern_group *modern, struct modern_member *member)
 {
     struct streams_member *own = member->streams;
-    if (own == NULL) {
-        return;
-    }
     if (own->host.length >= 0) {
         streams_touch_endpoints(modern);
     }

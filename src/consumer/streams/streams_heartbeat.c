@@ -88,7 +88,7 @@ static bool offer(struct modern_heartbeat *common, struct consumer_group *group,
 
 static bool prepare(struct modern_heartbeat *common, struct consumer_group *group)
 {
-    if (group->kind == &classic_kind && group->state != CONSUMER_GROUP_EMPTY) {
+    if (consumer_group_is_classic(group) && group->state != CONSUMER_GROUP_EMPTY) {
         return refuse(common, WIRE_ERROR_GROUP_ID_NOT_FOUND,
                       "The group has members of the classic protocol. Stop them all first.");
     }

@@ -64,6 +64,19 @@ static bool walk_members(const struct consumer_group *group,
     return true;
 }
 
+const struct streams_steps streams_steps = {
+    .follow_topics = streams_follow_topics,
+    .task_is_taken = streams_task_is_taken,
+    .task_is_promoted = streams_task_is_promoted,
+    .change_roles = streams_change_roles,
+    .task_reading = streams_task_reading,
+    .job_new = streams_job_new,
+    .job_run = streams_job_run,
+    .job_adapt = streams_job_adapt,
+    .member_free = streams_member_free,
+    .group_free = streams_group_free,
+};
+
 const struct group_kind streams_kind = {
     .type = CONSUMER_TYPE_STREAMS,
     .name = "streams",
@@ -78,6 +91,7 @@ const struct group_kind streams_kind = {
     .check_deadlines = modern_check_deadlines,
     .check_commit = check_commit,
     .subscribes = subscribes,
+    .downgrade_empty = migration_downgrade_empty,
     .view_head = view_head,
     .walk_members = walk_members,
     .write_changes = streams_write_changes,

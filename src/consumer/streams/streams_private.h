@@ -69,6 +69,11 @@ struct streams_group {
     int64_t next_creation_ms;
 };
 
+/* ---- streams_kind.c ---- */
+
+extern const struct group_kind streams_kind;
+extern const struct streams_steps streams_steps;
+
 /* ---- streams_tasks.c ---- */
 
 struct modern_partition streams_task(enum streams_role role, int32_t subtopology, int32_t partition,
@@ -143,7 +148,6 @@ void streams_member_free(struct modern_group *modern, struct modern_member *memb
 
 /* ---- streams_job.c ---- */
 
-struct streams_job;
 /* Copies the input of the assignor into the arena, and adds its size to *size. */
 struct streams_job *streams_job_new(const struct modern_group *modern, struct arena *arena,
                                     size_t *size);

@@ -33,7 +33,7 @@ static struct wire_writer *begin_value(struct encoder *encoder)
 static void add(struct encoder *encoder, enum streams_record_type type,
                 const struct modern_member *member)
 {
-    modern_kept_write(encoder->modern->group, (int16_t)type,
+    kept_record_write(encoder->modern->group, (int16_t)type,
                       member != NULL ? consumer_text_view(&member->id) : wire_string_from(""),
                       &encoder->value, encoder->batch);
     arena_reset(encoder->output.arena);

@@ -27,7 +27,7 @@ struct decoder {
 static struct wire_cursor *open_value(struct decoder *decoder, enum streams_record_type type,
                                       struct wire_string name)
 {
-    modern_kept_open(decoder->modern->group, (int16_t)type, name, &decoder->arena, &decoder->value);
+    kept_record_open(decoder->modern->group, (int16_t)type, name, &decoder->arena, &decoder->value);
     return &decoder->value;
 }
 
@@ -188,8 +188,8 @@ static bool restore_members(struct decoder *decoder)
 {
     bool is_whole = true;
     size_t position = 0;
-    const struct modern_kept *kept;
-    while ((kept = map_next(&decoder->modern->group->modern_kept, &position)) != NULL) {
+    const struct kept_record *kept;
+    while ((kept = map_next(&decoder->modern->group->kept_records, &position)) != NULL) {
         if (kept->type == STREAMS_RECORD_MEMBER) {
             is_whole &= restore_member(decoder, kept->name);
         }
@@ -200,8 +200,8 @@ static bool restore_members(struct decoder *decoder)
 bool streams_restore(struct consumer_group *group)
 {
     static const struct streams_group_heartbeat_request_topology empty;
-    const struct modern_kept *kept =
-        modern_kept_find(group, STREAMS_RECORD_TOPOLOGY, wire_string_from(""));
+    const struct kept_record *kept =
+        kept_record_find(group, STREAMS_RECORD_TOPOLOGY, wire_string_from(""));
     const char *flaw = NULL;
     struct streams_topology *topology =
         kept != NULL ? streams_topology_from_record(kept->value, &flaw) : NULL;

@@ -4,6 +4,8 @@
  */
 #include "coordinator.h"
 
+#include "consumer/kinds/kind_table.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -6,6 +6,7 @@
 #ifndef TESTS_UNIT_GROUP_COORDINATOR_H
 #define TESTS_UNIT_GROUP_COORDINATOR_H
 
+#include "consumer/classic/classic.h"
 #include "consumer/consumer.h"
 
 #define APPENDS_MAX 256

@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "base/map.h"
+#include "consumer/kinds/kind_table.h"
 #include "wire/batch.h"
 
 #include <stdio.h>

@@ -8,6 +8,7 @@
 #ifndef TESTS_UNIT_CONSUMER_STAGE_H
 #define TESTS_UNIT_CONSUMER_STAGE_H
 
+#include "consumer/classic/classic.h"
 #include "consumer/modern/modern.h"
 
 #define STAGE_GROUP "readers"

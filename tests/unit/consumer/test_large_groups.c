@@ -300,7 +300,7 @@ static void a_batch_of_the_journal_stops_growing_at_the_limit(void **state)
         struct wire_writer value;
         wire_writer_init(&value, 2);
         wire_write_int16(&value, MODERN_RECORD_VERSION);
-        modern_kept_write(group, MODERN_RECORD_MEMBER, wire_string_from("anna"), &value, &batch);
+        kept_record_write(group, MODERN_RECORD_MEMBER, wire_string_from("anna"), &value, &batch);
     }
     assert_in_range(wire_writer_length(&batch.writer), bytes_max + 1, bytes_max + ID_BYTES + 100);
     wire_batch_writer_drop(&batch);

@@ -6,6 +6,7 @@
  */
 #include "broker/api/api.h"
 #include "broker/api/group/group_request.h"
+#include "consumer/classic/classic.h"
 #include "wire/heartbeat.h"
 
 static void perform(struct coordinator_item *item, void *table)

@@ -6,6 +6,7 @@
  */
 #include "broker/api/api.h"
 #include "broker/api/group/group_request.h"
+#include "consumer/classic/classic.h"
 #include "wire/join_group.h"
 
 #define MEMBER_ID_FIRST_MIN_VERSION 4 /* KIP-394 */

@@ -7,6 +7,7 @@
  */
 #include "broker/api/api.h"
 #include "broker/api/group/group_request.h"
+#include "consumer/classic/classic.h"
 #include "wire/leave_group.h"
 
 /* Before this version the error of the request is that of its single member. */

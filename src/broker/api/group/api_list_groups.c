@@ -9,6 +9,7 @@
 #include "broker/api/api.h"
 #include "broker/api/group/group_request.h"
 #include "broker/coordinator/coordinator.h"
+#include "consumer/kinds/kind_table.h"
 #include "wire/list_groups.h"
 
 #include <string.h>

@@ -6,6 +6,7 @@
  */
 #include "broker/api/api.h"
 #include "broker/api/group/group_request.h"
+#include "consumer/classic/classic.h"
 #include "wire/sync_group.h"
 
 #define PROTOCOL_MIN_VERSION 5 /* from this version on a member names the protocol of its group */

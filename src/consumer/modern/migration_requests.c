@@ -118,7 +118,7 @@ static int32_t take_step(struct modern_group *modern, const struct modern_profil
     return member->epoch;
 }
 
-void migration_join(struct modern_group *modern, struct consumer_join *join)
+static void migration_join(struct modern_group *modern, struct consumer_join *join)
 {
     struct modern_partitions owned = {0};
     struct modern_profile profile = {.id = join->member_id,
@@ -136,7 +136,7 @@ void migration_join(struct modern_group *modern, struct consumer_join *join)
         join->generation = take_step(modern, &profile, &owned);
         join->response_protocol_type = join->protocol_type;
         join->response_protocol = join->protocols[0].name;
-        modern_journal_respond(modern->group, respond_join, join);
+        consumer_journal_respond(modern->group, respond_join, join);
     } else {
         consumer_refuse_join(join, error);
     }
@@ -194,7 +194,7 @@ static enum wire_error fill_sync(const struct modern_group *modern,
     return sync->assignment.length >= 0 ? WIRE_ERROR_NONE : WIRE_ERROR_UNKNOWN_SERVER_ERROR;
 }
 
-void migration_sync(struct modern_group *modern, struct consumer_sync *sync)
+static void migration_sync(struct modern_group *modern, struct consumer_sync *sync)
 {
     struct modern_member *member = NULL;
     enum wire_error error =
@@ -209,11 +209,12 @@ void migration_sync(struct modern_group *modern, struct consumer_sync *sync)
     modern_member_touch(modern, member);
     modern_update_epoch(modern); /* a response that lacks an unknown topic must not be the last */
     modern->group->journal.has_changes |= migration_may_downgrade(modern);
-    modern_journal_respond(modern->group, respond_sync, sync);
+    consumer_journal_respond(modern->group, respond_sync, sync);
 }
 
-enum wire_error migration_heartbeat(struct modern_group *modern, struct wire_string member_id,
-                                    struct wire_string instance_id, int32_t generation)
+static enum wire_error migration_heartbeat(struct modern_group *modern,
+                                           struct wire_string member_id,
+                                           struct wire_string instance_id, int32_t generation)
 {
     struct modern_member *member = NULL;
     enum wire_error error = find_classic(modern, member_id, instance_id, generation, &member);
@@ -227,15 +228,15 @@ enum wire_error migration_heartbeat(struct modern_group *modern, struct wire_str
         modern_member_expect(modern, member);
         error = WIRE_ERROR_REBALANCE_IN_PROGRESS;
     }
-    modern_journal_write(modern->group);
+    consumer_journal_write(modern->group);
     return error;
 }
 
 /* ---- LeaveGroup ---- */
 
 /* Administrators also remove modern members this way. */
-enum wire_error migration_leave(struct modern_group *modern, struct wire_string member_id,
-                                struct wire_string instance_id)
+static enum wire_error migration_leave(struct modern_group *modern, struct wire_string member_id,
+                                       struct wire_string instance_id)
 {
     struct modern_member *member = NULL;
     enum wire_error error = modern_member_check(modern, member_id, instance_id, &member);
@@ -251,6 +252,13 @@ enum wire_error migration_leave(struct modern_group *modern, struct wire_string 
     } else {
         modern_update_epoch(modern);
     }
-    modern_journal_write(modern->group);
+    consumer_journal_write(modern->group);
     return WIRE_ERROR_NONE;
 }
+
+const struct classic_requests migration_requests = {
+    .join = migration_join,
+    .sync = migration_sync,
+    .heartbeat = migration_heartbeat,
+    .leave = migration_leave,
+};

@@ -170,8 +170,8 @@ void migration_downgrade_empty(struct consumer_group *group)
     consumer_group_drop_kind(group);
     group->generation = epoch;
     consumer_group_keep_metadata(group);
-    modern_journal_note_removal(group);
-    modern_journal_write(group);
+    consumer_journal_note_removal(group);
+    consumer_journal_write(group);
 }
 
 bool migration_all_support(const struct modern_group *modern, struct wire_string protocol)
@@ -266,7 +266,7 @@ void migration_downgrade(struct consumer_group *group, struct wire_batch_writer 
     }
     consumer_group_drop_kind(group);
     group->state = CONSUMER_GROUP_STABLE;
-    modern_write_tombstones(group, batch);
+    kept_records_write_tombstones(group, batch);
     consumer_write_metadata(group, batch);
     consumer_group_rebalance(group);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * classic_member.c -- one member of a group: its protocols, its session, and its entries in the
- * group's tables.
+ * member.c -- one member of a classic group: its protocols, its session, and its entries in the
+ * group's tables.  The file lies below classic/, because records.c stores and restores members.
  *
  * Locality: the shard of the partition.
  */

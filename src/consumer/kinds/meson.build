@@ -1,0 +1,1 @@
+consumer_sources += files('kind_table.c')
