@@ -43,9 +43,8 @@ static void ran_here(void *context, struct wire_writer *body, const char *reason
 
 static void run_here(struct peer_call *call)
 {
-    const struct request_configuration *row = row_of(call);
     const struct nested_request nested = {
-        .configuration = row,
+        .configuration = row_of(call),
         .version = call->version,
         .client_id = call->client_id,
         .frame = call->body.buf,
@@ -53,6 +52,7 @@ static void run_here(struct peer_call *call)
         .body_length = call->body.length_bytes,
         .client = call->client,
         .peer_broker_id = call->shard->broker_id,
+        .is_dispatched = !call->is_forwarded,
         .done = ran_here,
         .context = call,
     };

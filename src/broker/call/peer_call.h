@@ -60,6 +60,7 @@ struct peer_call {
     uint64_t deadline_ns;         /* for another broker; 0: in 20 seconds */
     const char *host; /* with port: the broker's address, in case this broker knows none */
     uint16_t port;
+    bool is_forwarded; /* by forward.h; otherwise this broker forwards a metadata write first */
     /* This broker does not know its cluster yet, and may call a broker of any cluster with its name
      * (peer/peer_origin.h).  No other call may use such a connection. */
     bool asks_for_founders;

@@ -55,8 +55,8 @@ void nested_request_run(struct broker_shard *shard, const struct nested_request 
     request->received_ns = io_now_ns(shard->loop);
     request->finish = finish;
     request_memory_init(request);
-    if (nested->configuration->is_relayed) {
-        shard->hooks->dispatch_request(request); /* which waits for the ACLs after a start */
+    if (nested->is_dispatched) {
+        shard->hooks->dispatch_request(request);
     } else {
         request_run(request);
     }

@@ -19,6 +19,7 @@ struct nested_request {
     size_t body_length;
     const struct client *client; /* the sender; copied */
     uint32_t peer_broker_id;     /* the broker that has passed the request on, or is its sender */
+    bool is_dispatched; /* waits for the ACLs and is forwarded, like a request on a connection */
     /* Called once, perhaps before nested_request_run() returns. body is borrowed for the call;
      * NULL: there is no response, and reason says why. */
     void (*done)(void *context, struct wire_writer *body, const char *reason);

@@ -300,8 +300,11 @@ static struct forward *forward_new(struct broker_shard *shard, int16_t type, int
 {
     struct forward *forward = memory_allocate_zeroed(sizeof *forward);
     forward->origin = shard;
-    forward->call = (struct peer_call){
-        .type = type, .version = version, .body = body, .client = &forward->client};
+    forward->call = (struct peer_call){.type = type,
+                                       .version = version,
+                                       .body = body,
+                                       .client = &forward->client,
+                                       .is_forwarded = true};
     forward->deadline_ns = io_now_ns(shard->loop) + timeout_ms * 1000000ull;
     list_node_init(&forward->node);
     list_node_init(&forward->message.node);

@@ -127,6 +127,7 @@ void api_forward(struct request *request, struct forward_request *forward)
         .body_length = (size_t)forward->body.length,
         .client = &client,
         .peer_broker_id = request->peer_broker_id,
+        .is_dispatched = configuration->is_relayed,
         .done = inner_done,
         .context = request,
     };
