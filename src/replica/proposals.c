@@ -147,7 +147,9 @@ enum replica_result replica_propose_membership(struct replica_group *group,
                                                const struct raft_membership *membership)
 {
     enum replica_result result = check(group);
-    if (result != REPLICA_OK) {
+    /* A leader that cannot read a batch never applies the entries behind it.  It must still give
+     * the vote to a replica that has this batch, or it would have no successor. */
+    if (result != REPLICA_OK && !(result == REPLICA_NOT_READY && group->is_apply_blocked)) {
         return result;
     }
     struct raft_entry entry;

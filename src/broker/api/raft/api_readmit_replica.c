@@ -66,12 +66,15 @@ static void readmit(struct broker_shard *shard, const void *data)
     const struct readmission *readmission = data;
     struct replica_group *group = replica_group_find(shard->replicas, readmission->raft_group_id);
     const struct cluster_partition *partition = wanting_partition(shard, readmission);
-    if (group == NULL || !replica_leadership(group).is_leader || partition == NULL) {
+    if (group == NULL || partition == NULL) {
         return;
     }
     struct replica_group_view view;
     enum member_role next = MEMBER_NONE;
     replica_group_view(group, &view);
+    if (view.leader != shard->broker_id) {
+        return;
+    }
     bool has_lost_vote = member_has_lost_vote(shard, group, readmission->broker_id);
     if (view.membership_version <= partition->assignment_version &&
         next_role(&view, readmission, has_lost_vote, &next)) {
