@@ -306,6 +306,9 @@ struct uuid cluster_directory_renewed_id(const struct uuid *id, const struct uui
  * false at the end. */
 bool cluster_directory_next_given_up(const struct cluster_metadata *metadata, size_t *position,
                                      uint32_t *broker_id, struct uuid *directory_id);
+/* Returns true when the metadata remembers another data directory id of the broker than this. */
+bool cluster_knows_other_directory(const struct cluster_metadata *metadata, uint32_t broker_id,
+                                   const struct uuid *directory_id);
 /* Returns the error that refuses the registration: NONE for CURRENT, BROKER_ID_NOT_REGISTERED for
  * LEFT, DUPLICATE_BROKER_REGISTRATION for DISPLACED, else STALE_BROKER_EPOCH. */
 enum wire_error cluster_directory_error(enum cluster_directory_verdict verdict);

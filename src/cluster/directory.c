@@ -155,6 +155,18 @@ bool cluster_directory_next_given_up(const struct cluster_metadata *metadata, si
     return false;
 }
 
+bool cluster_knows_other_directory(const struct cluster_metadata *metadata, uint32_t broker_id,
+                                   const struct uuid *directory_id)
+{
+    for (size_t i = 0; i < metadata->given_up_count; i++) {
+        if (metadata->given_up[i].broker_id == broker_id) {
+            return true;
+        }
+    }
+    const struct cluster_broker *broker = cluster_broker_find(metadata, broker_id);
+    return broker != NULL && !uuid_equal(&broker->directory.id, directory_id);
+}
+
 void metadata_give_up_directory(struct cluster_metadata *metadata, uint32_t broker_id,
                                 const struct uuid *directory_id, bool may_return)
 {

@@ -403,6 +403,8 @@ bool raft_may_vote(const struct raft *raft);
  * that the replica may vote, and calls raft_return_vote().  The end of a comparison withdraws its
  * result, so the host asks again after the note. */
 bool raft_is_vote_proven(const struct raft *raft);
+/* Returns true when that proof is no leader's: the group has no other log to go on with. */
+bool raft_is_vote_ordered(const struct raft *raft);
 /* Returns true when a voter reports that it has forgotten its votes, because its disk was lost.
  * Only a leader or the last candidate knows; false: not known. */
 bool raft_is_voteless(const struct raft *raft, uint32_t node_id);

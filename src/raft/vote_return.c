@@ -59,6 +59,11 @@ bool raft_is_vote_proven(const struct raft *raft)
            raft->saved_index >= raft->proof_index;
 }
 
+bool raft_is_vote_ordered(const struct raft *raft)
+{
+    return raft->is_vote_ordered;
+}
+
 bool raft_order_sole_vote(struct raft *raft)
 {
     require(!raft->options.may_vote);

@@ -28,6 +28,12 @@ struct applier_leadership {
     uint64_t term;
 };
 
+enum applier_verdict {
+    APPLIER_UNDECIDED, /* the group asks again at the leader's next heartbeat */
+    APPLIER_KEEPS_LOG,
+    APPLIER_REPLACES_LOG,
+};
+
 struct applier_type {
     const char *name; /* "partition", "controller" */
 
@@ -60,6 +66,11 @@ struct applier_type {
     /* Reports that the group takes proposals again after it answered BUSY, or may take them
      * after FULL or after a note.  May be NULL. */
     void (*proposable)(struct applier *applier);
+
+    /* Says whether a replica in doubt may vote again with the log that it came back with, or must
+     * be replaced by an empty one.  Called when a leader offers the vote.  NULL: it keeps the log.
+     */
+    enum applier_verdict (*judge_doubtful_log)(struct applier *applier);
 
     /* Writes the whole state into a new buf, which the caller releases. */
     void (*snapshot_write)(struct applier *applier, struct buf **content);

@@ -83,7 +83,8 @@ struct replica_group {
     uint32_t holds;              /* pending works, reads and saves */
     bool is_joining;             /* no durable proof yet that this replica may vote */
     bool has_doubtful_log;       /* joining with entries that the commit checkpoint puts in doubt */
-    bool is_outdated;            /* such a log, and behind the compaction of its leader */
+    bool is_log_kept;            /* such a log, and the applier lets the replica vote with it */
+    bool is_outdated;            /* such a log, which compaction may have overtaken */
     bool is_in_doubt;            /* joining with the log that it had as a voter */
     bool is_proof_taken;         /* the proof is being written into the group's record */
     bool is_damaged;             /* RUNNING: a read met damage */
@@ -217,6 +218,9 @@ void replica_group_note_change(struct replica_group *group);
 /* Makes the proof that this replica may vote durable as soon as it exists, then gives the replica
  * its vote. */
 void replica_group_check_joined(struct replica_group *group);
+/* Asks the applier about a doubtful log, once a leader has shown that the group can do without it.
+ */
+bool replica_group_is_log_rejected(struct replica_group *group);
 
 /* ---- apply.c ---- */
 

@@ -226,11 +226,12 @@ void replica_group_receive(struct replica_group *group, const struct raft_messag
             "the leader's log lacks entries that were committed");
         return;
     }
-    if (message->kind == RAFT_MESSAGE_APPEND &&
-        may_miss_removals(group, message, &accepted, payloads)) {
+    if ((message->kind == RAFT_MESSAGE_APPEND &&
+         may_miss_removals(group, message, &accepted, payloads)) ||
+        (message->kind == RAFT_MESSAGE_HEARTBEAT && replica_group_is_log_rejected(group))) {
         group->is_outdated = true;
         replica_group_fail(group, REPLICA_DAMAGED,
-                           "it was away while the others compacted the records that it lacks");
+                           "it was away, and may have keys that the others have deleted since");
         return;
     }
     if (message->kind == RAFT_MESSAGE_APPEND && accepted.truncate_from != 0 &&

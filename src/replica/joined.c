@@ -105,9 +105,27 @@ static void remember(struct replica_group *group, const struct raft_membership *
     io_work_submit(group->manager->loop, &joined->work);
 }
 
+/* An ordered vote needs no verdict, because the group has no other log to go on with. */
+static bool awaits_verdict(const struct replica_group *group)
+{
+    return group->has_doubtful_log && !group->is_log_kept && !raft_is_vote_ordered(group->raft) &&
+           group->applier_type->judge_doubtful_log != NULL;
+}
+
+bool replica_group_is_log_rejected(struct replica_group *group)
+{
+    if (!awaits_verdict(group) || !raft_is_vote_proven(group->raft)) {
+        return false;
+    }
+    enum applier_verdict verdict = group->applier_type->judge_doubtful_log(group->applier);
+    group->is_log_kept = verdict == APPLIER_KEEPS_LOG;
+    return verdict == APPLIER_REPLACES_LOG;
+}
+
 void replica_group_check_joined(struct replica_group *group)
 {
-    if (!group->is_joining || group->is_proof_taken || !raft_is_vote_proven(group->raft)) {
+    if (!group->is_joining || group->is_proof_taken || !raft_is_vote_proven(group->raft) ||
+        awaits_verdict(group)) {
         return;
     }
     /* In a recovery no leader tells that a membership has committed, so the latest must do. */

@@ -15,7 +15,7 @@
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/produce_stages.h"
 #include "broker/route/leader_table.h"
-#include "broker/state/broker_shard.h"
+#include "broker/state/broker_process.h"
 #include "cluster/internal_topic.h"
 #include "wire/batch.h"
 
@@ -143,6 +143,28 @@ static bool restore_snapshot(struct applier *applier, const uint8_t *content, si
     return is_valid;
 }
 
+/* Another disk of this broker, or a newer copy of this one, may have helped to prove a tombstone
+ * floor (compaction/tombstone_floor.h).  Example: this log has a value and its tombstone, and the
+ * other replicas have removed both.  As the leader, it sends the value to a new replica.  The next
+ * leader sends a filler in place of the tombstone, and the new replica keeps the deleted key for
+ * good. */
+static enum applier_verdict judge_doubtful_log(struct applier *applier)
+{
+    const struct partition *partition = container_of(applier, struct partition, applier);
+    const struct broker_shard *shard = partition->shard;
+    const struct cluster_topic *topic = NULL;
+    uint32_t number = 0;
+    if (!shard->metadata_is_loaded || partition->state != PARTITION_RUNNING ||
+        !cluster_group_find(shard->metadata, partition->spec.raft_group_id, &topic, &number)) {
+        return APPLIER_UNDECIDED;
+    }
+    const struct log *log = replica_group_log(partition->group);
+    bool may_be_overtaken = topic->rules.compacts && log_next_offset(log) > log_start_offset(log) &&
+                            cluster_knows_other_directory(shard->metadata, shard->broker_id,
+                                                          &shard->broker->own_directory.id);
+    return may_be_overtaken ? APPLIER_REPLACES_LOG : APPLIER_KEEPS_LOG;
+}
+
 static const struct applier_type partition_applier = {
     .name = "partition",
     .apply = partition_apply,
@@ -152,6 +174,7 @@ static const struct applier_type partition_applier = {
     .start_moved = partition_start_moved,
     .proposable = partition_proposable,
     .leadership_changed = partition_leadership_changed,
+    .judge_doubtful_log = judge_doubtful_log,
     .snapshot_write = write_snapshot,
     .snapshot_restore = restore_snapshot,
     .reset = partition_reset,

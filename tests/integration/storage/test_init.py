@@ -3,6 +3,7 @@ import os
 import pathlib
 import shutil
 import subprocess
+import uuid
 import tempfile
 import uuid
 
@@ -11,6 +12,7 @@ import stalls
 from cluster import BUILD, PATIENCE_SECONDS, Broker, wait_for
 from levels import NEWEST, wait_for_level
 from membership.test_lost_brokers import recover
+from storage.test_disk_faults import flip_a_byte
 from transactional import Brokers, Producer
 
 
@@ -250,6 +252,66 @@ def test_a_disk_that_comes_back_brings_no_deleted_key(make_cluster, is_being_fil
     cluster.wait_until_ready()
     cluster.tool("topic", "reassign", "table", "--replicas", 3, "--wait")
     assert keys() == {"kept"}
+
+
+@pytest.mark.parametrize("is_older_copy", [False, True])
+def test_a_disk_that_comes_back_keeps_no_value_whose_tombstone_the_others_have_removed(make_cluster, is_older_copy):
+    """As the leader it could send the value to a new replica, which the next leader then fills without the tombstone."""
+    cluster = make_cluster(tls=False, compaction_check_ms=100).start()
+    wait_for_level(cluster, NEWEST)
+    third = cluster.brokers[3]
+    cluster.tool("topic", "create", "table", "-p", 1, "-r", 3, "-c", "cleanup.policy=compact", "-c", "segment.ms=100",
+                 "-c", "delete.retention.ms=0", "-c", "min.cleanable.dirty.ratio=0", "-c", "min.compaction.lag.ms=1h")
+    cluster.create_topic("plain", replication=3)
+    cluster.tool("produce", "plain", "-v", "kept")
+    cluster.tool("produce", "table", "-k", "deleted", "-v", "old")
+    cluster.tool("produce", "table", "-k", "deleted", "--tombstone")
+    wait_for(lambda: cluster.replicas_agree("table") and cluster.replicas_agree("plain"), "equal replicas")
+    if is_older_copy:
+        third.stop()
+        shutil.copytree(third.directory, cluster.directory / "true", ignore=shutil.ignore_patterns("meta"))
+        third.start()
+    else:
+        change_disk(third, "true")
+    cluster.wait_until_ready()
+    cluster.tool("topic", "configure", "table", "min.compaction.lag.ms=0")
+
+    def is_tombstone_gone():
+        cluster.tool("produce", "table", "-k", uuid.uuid4().hex, "-v", "new")
+        return not any(stores(broker, b"deleted") for broker in cluster.brokers.values())
+
+    wait_for(is_tombstone_gone, "the tombstone is gone")
+    cluster.tool("topic", "configure", "table", "min.compaction.lag.ms=1h")
+    change_disk(third, "other", "true")
+    cluster.wait_until_ready()
+    cluster.tool("topic", "reassign", "table", "--replicas", 3, "--wait")
+    assert not stores(third, b"deleted")
+    assert [path.name for path in third.directory.glob("groups/*.damaged-*")] == ["1001.damaged-1"]
+
+
+@pytest.mark.parametrize("segment_ms", [1, 3600000])
+def test_the_good_one_of_two_copies_takes_over_from_a_leader_with_a_damaged_batch(make_cluster, segment_ms):
+    cluster = make_cluster(tls=False).start()
+    wait_for_level(cluster, NEWEST)
+    first, third = cluster.brokers[1], cluster.brokers[3]
+    values = ["first", "precious", "last"]
+    cluster.tool("topic", "create", "pair", "-p", 1, "-r", 3, "-c", f"segment.ms={segment_ms}")
+    cluster.tool("topic", "reassign", "pair", "--replicas", "1,3", "--wait")
+    for value in values:
+        cluster.tool("produce", "pair", "-v", value)
+    wait_for(lambda: cluster.replicas_agree("pair") and stores(third, b"last"), "both copies")
+    first.stop()
+    third.stop()
+    segment = next(path for path in first.directory.glob("groups/1001/*.log") if b"precious" in path.read_bytes())
+    flip_a_byte(segment, segment.read_bytes().index(b"precious"))
+    first.start()
+    change_disk(third, "true")
+    third.wait_for_log("pair-0 (join=true)")
+    first.wait_for_log("its replica here is damaged")
+    change_disk(third, "other", "true")
+    wait_for(lambda: recover(cluster, 1, "", "--newest-copy", "--yes", check=False).returncode == 0, "the recovery")
+    assert read(cluster, "pair") == values
+    assert not list(third.directory.glob("groups/1001.*"))
 
 
 def test_a_disk_that_comes_back_shows_no_aborted_record(make_cluster):
