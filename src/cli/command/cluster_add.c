@@ -6,6 +6,7 @@
  * The moves go on when the command is interrupted.  The next run orders a plan from the present
  * state.
  */
+#include "base/array.h"
 #include "cli/client/admin_client.h"
 #include "cli/client/cluster_view.h"
 #include "cli/command/cluster_balance.h"
@@ -138,11 +139,7 @@ static int follow_moves(const struct addition *addition, struct balance_exchange
 
 static bool has_id(const int32_t *ids, int32_t count, int32_t id)
 {
-    bool has = false;
-    for (int32_t i = 0; i < count; i++) {
-        has = has || ids[i] == id;
-    }
-    return has;
+    return count > 0 && array_has_id((const uint32_t *)ids, (size_t)count, (uint32_t)id);
 }
 
 /* Loads the metadata, and counts the broker's replicas.  Returns -1 after a message. */
