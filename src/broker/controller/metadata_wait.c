@@ -144,15 +144,11 @@ void metadata_waits_take(struct metadata_waits *waits, const struct metadata_wai
 
 /* ---- Waiting ---- */
 
-/* A broker whose disk hangs applies nothing, so each change would wait the whole time for it. */
 static bool is_awaited(const struct metadata_wait *wait, uint32_t broker_id)
 {
     const struct broker_shard *shard = wait->waits->shard;
-    if (wait->awaits_cut_off) {
-        return broker_is_live(shard, broker_id) || peer_mesh_is_reached_by_peer(shard, broker_id);
-    }
-    return broker_is_live(shard, broker_id) &&
-           broker_reported_fitness(shard, broker_id) != FITNESS_DISK_HANGS;
+    return broker_is_live(shard, broker_id) ||
+           (wait->awaits_cut_off && peer_mesh_is_reached_by_peer(shard, broker_id));
 }
 
 static bool have_applied(struct delayed_operation *condition)

@@ -30,8 +30,7 @@ struct metadata_wait {
     void (*done)(struct metadata_wait *wait);
     /* Latest time for done, by io_now_ns(); never later than two seconds.  0: two seconds. */
     uint64_t deadline_ns;
-    /* Also waits for brokers that only other brokers reach, and for those whose disk hangs. */
-    bool awaits_cut_off;
+    bool awaits_cut_off; /* also waits for the brokers that only other brokers reach */
 
     bool is_complete; /* for done: no awaited broker is left */
 
