@@ -120,8 +120,7 @@ static void find_oldest(struct share_partition *share)
 static enum share_obstacle obstacle_of(const struct share_partition *share)
 {
     const struct share_window *window = &share->window;
-    if (share->store.record != NULL &&
-        io_now_ns(share->shard->loop) - share->store.call.call.started_ns >= SHARE_SAVE_WAIT_NS) {
+    if (share_partition_cannot_save(share)) {
         return SHARE_OBSTACLE_STATE_NOT_STORED;
     }
     if (share_keys_are_unreadable(share) ||

@@ -142,9 +142,18 @@ int64_t share_partition_visible_end(const struct share_partition *share)
     return share->reads_committed ? share->lead.stable_offset : share->lead.high_watermark;
 }
 
+bool share_partition_cannot_save(const struct share_partition *share)
+{
+    return share->store.record != NULL &&
+           io_now_ns(share->shard->loop) - share->store.call.call.started_ns >= SHARE_SAVE_WAIT_NS;
+}
+
+/* A fetch that acquires a record waits until the lock is saved.  While saves fail, it would only
+ * hold up its other partitions. */
 static bool may_offer(const struct share_partition *share)
 {
-    return share->phase == SHARE_READY && share->window.saved_version >= share->first_version;
+    return share->phase == SHARE_READY && share->window.saved_version >= share->first_version &&
+           !share_partition_cannot_save(share);
 }
 
 struct share_span share_partition_offer(const struct share_partition *share, uint64_t member,

@@ -136,6 +136,8 @@ struct share_span share_partition_offer(const struct share_partition *share, uin
                                         int64_t records_max);
 /* Returns true when the state is loaded, and offers nothing. */
 bool share_partition_is_drained(const struct share_partition *share, uint64_t member);
+/* Returns true when the share coordinator has not taken a write for SHARE_SAVE_WAIT_NS. */
+bool share_partition_cannot_save(const struct share_partition *share);
 /* Returns true when all changes are saved.  Otherwise wakes the wait when they are, or with
  * REQUEST_TIMED_OUT. */
 bool share_partition_await_save(struct share_partition *share, struct share_wait *wait);

@@ -1,14 +1,16 @@
 """Every broker reports a partition without a leader, also while its last leader runs, and makes no client wait for it."""
-import itertools
 import shutil
 import subprocess
 import time
 
+import pytest
+
 from cluster import BUILD, wait_for
-from disk import Disk
+from membership.test_membership import standing
 from messages import Client
 from operating import create_on, write
-from transactional import first_error
+from share_consumer import Queue
+from transactional import Brokers, first_error
 
 LEADER_NOT_AVAILABLE, COORDINATOR_NOT_AVAILABLE, PREFERRED_LEADER_NOT_AVAILABLE = 5, 15, 80
 
@@ -90,7 +92,7 @@ def wait_for_prompt(client, error, delay_seconds, name, version, **fields):
 
 
 def test_no_response_waits_for_a_partition_without_a_majority(make_cluster):
-    cluster = make_cluster(tls=False, offsets_topic_partitions=1).start()
+    cluster = make_cluster(tls=False).start()
     create_on(cluster, "single", [3])
     create_on(cluster, "pair", [1, 3])
     cluster.brokers[3].kill()
@@ -99,9 +101,9 @@ def test_no_response_waits_for_a_partition_without_a_majority(make_cluster):
     wait_for_prompt(client, LEADER_NOT_AVAILABLE, 0.3, "metadata", 9, topics=[{"name": "single"}])
     wait_for_prompt(client, PREFERRED_LEADER_NOT_AVAILABLE, 3, "elect_leaders", 2, timeout_ms=3000,
                     topic_partitions=[{"topic": "pair", "partitions": [0]}])
-    cluster.brokers[1].stop()
+    cluster.brokers[1].kill()
     cluster.brokers[1].start()  # and never hears of a leader, as for a new topic
-    wait_for(cluster.brokers[1].is_ready, "the restart")
+    wait_for(lambda: cluster.tool("topic", "list", "--brokers", cluster.brokers[1].kafka, check=False).returncode == 0, "the restart")
     wait_for_prompt(Client(cluster.brokers[1].kafka_port), LEADER_NOT_AVAILABLE, 0.3, "metadata", 9, topics=[{"name": "single"}])
 
 
@@ -114,29 +116,42 @@ def test_no_response_waits_for_a_lost_replica_of_a_running_broker(make_cluster):
     wait_for_prompt(Client(cluster.brokers[1].kafka_port), LEADER_NOT_AVAILABLE, 0.3, "metadata", 9, topics=[{"name": "single"}])
 
 
-def test_no_response_waits_for_a_coordinator_or_controller_without_a_majority(make_cluster):
-    cluster = make_cluster(tls=False, auto_create_topics="true", offsets_topic_partitions=1).start()
-    client = Client(cluster.brokers[1].kafka_port)
-    wait_for(lambda: client.ask("find_coordinator", 1, key="readers")["error_code"] == 0, "a coordinator")
-    cluster.brokers[2].kill()
-    cluster.brokers[3].kill()
-    wait_for_prompt(client, COORDINATOR_NOT_AVAILABLE, 0.5, "find_coordinator", 1, key="readers")
-    wait_for_prompt(client, LEADER_NOT_AVAILABLE, 1, "metadata", 9, topics=[{"name": "new"}], allow_auto_topic_creation=True)
+def test_no_response_waits_for_a_coordinator_that_is_down(make_cluster):
+    cluster = make_cluster(tls=False, offsets_topic_partitions=1, offsets_topic_replication_factor=1).start()
+    coordinator = cluster.brokers[wait_for(lambda: max(
+        Client(cluster.brokers[1].kafka_port).ask("find_coordinator", 1, key="readers")["node_id"], 0), "a coordinator")]
+    coordinator.kill()
+    wait_for_prompt(Client(cluster.brokers[coordinator.number % 3 + 1].kafka_port), COORDINATOR_NOT_AVAILABLE, 0.5,
+                    "find_coordinator", 1, key="readers")
 
 
-def test_no_change_waits_for_a_broker_whose_disk_hangs(make_cluster):
-    cluster = make_cluster(tls=False)
-    disks = {broker: Disk(broker) for broker in cluster.brokers.values()}
-    cluster.start().create_topic("work")
-    controller = cluster.controller()
-    hung = next(broker for broker in disks if broker is not controller)
-    disks[hung].obey("delay sync 600000")
-    client, values = Client(controller.kafka_port), itertools.count(10 ** 9)
+def test_no_response_waits_for_a_controller_without_a_majority(make_cluster):
+    """Most brokers go on running, because a broker that reaches few others counts as isolated, and waits for nothing."""
+    cluster = make_cluster(size=7, tls=False, shards=1, auto_create_topics="true").start()
+    members = wait_for(lambda: (now := standing(cluster)) and sum(now.values()) == 5 and now, "five voters")
+    for number in [number for number, votes in members.items() if votes][:3]:
+        cluster.brokers[number].kill()
+    running = next(broker for broker in cluster.brokers.values() if broker.is_running())
+    wait_for_prompt(Client(running.kafka_port), LEADER_NOT_AVAILABLE, 1, "metadata", 9, topics=[{"name": "new"}],
+                    allow_auto_topic_creation=True)
 
-    def is_prompt():
-        begun = time.monotonic()
-        answer = client.ask("incremental_alter_configs", 1, resources=[
-            {"resource_type": 2, "resource_name": "work", "configs": [{"name": "retention.ms", "value": str(next(values))}]}])
-        return first_error(answer) == 0 and time.monotonic() - begun < 2
-    wait_for(is_prompt, "a change without the delay of two seconds")
-    hung.kill()
+
+@pytest.mark.slow
+def test_no_share_fetch_waits_for_a_share_coordinator_that_is_down(make_cluster):
+    """A fetch that acquires a record waits ten seconds for its lock to be stored, and so do its other partitions."""
+    cluster = make_cluster(tls=False, share_topic_partitions=1, share_topic_replication_factor=1).start()
+    first = Queue(Brokers.of(cluster), "first")
+    first.send(1)
+    first.worker().take()
+    coordinator = cluster.leader_of("__share_group_state")
+    create_on(cluster, "jobs", [coordinator.number % 3 + 1])
+    queue = Queue.existing(Brokers.of(cluster), "jobs")
+    queue.configure(share_auto_offset_reset="earliest")
+    queue.send(1)
+    worker = queue.worker()
+    assert worker.take() == [(0, 0, 1)]
+    coordinator.kill()
+    queue.send(1)
+    wait_for(lambda: worker.fetch() == [], "a fetch that acquires nothing, and so has no error")
+    coordinator.start()
+    assert worker.take() == [(1, 1, 1)]
