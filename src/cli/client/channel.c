@@ -6,6 +6,7 @@
 
 #include "cli/client/client_tls.h"
 #include "cli/tool/progress.h"
+#include "cli/tool/units.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -25,6 +26,7 @@
 #include <unistd.h>
 
 #define PROGRESS_MS 500
+#define LAST_TRY_MS 100
 
 bool channel_fail(struct channel *channel, enum channel_failure failure, const char *format, ...)
 {
@@ -87,12 +89,66 @@ bool channel_find_peer(const struct channel *channel, char host[CHANNEL_HOST_BYT
 
 /* ---- The socket ---- */
 
-void channel_limit_waiting(struct channel *channel, int timeout_ms)
+static void set_socket_timeout(const struct channel *channel, int timeout_ms)
 {
     struct timeval limit = {.tv_sec = timeout_ms / 1000, .tv_usec = timeout_ms % 1000 * 1000L};
-    channel->timeout_ms = timeout_ms;
     (void)setsockopt(channel->descriptor, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
     (void)setsockopt(channel->descriptor, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
+}
+
+void channel_limit_waiting(struct channel *channel, int timeout_ms)
+{
+    channel->timeout_ms = timeout_ms;
+    set_socket_timeout(channel, timeout_ms);
+}
+
+enum step { STEP_CONNECT, STEP_SHAKE_HANDS, STEP_SEND, STEP_RECEIVE };
+
+/* Returns a positive number after a success.  For STEP_CONNECT, data is the address. */
+static ssize_t try_step(struct channel *channel, enum step step, void *data, size_t length)
+{
+    if (step == STEP_CONNECT) {
+        return connect(channel->descriptor, data, (socklen_t)length) == 0 || errno == EISCONN;
+    }
+    if (step == STEP_SHAKE_HANDS) {
+        return SSL_connect(channel->tls);
+    }
+    if (channel->tls != NULL) {
+        return step == STEP_SEND ? SSL_write(channel->tls, data, (int)length)
+                                 : SSL_read(channel->tls, data, (int)length);
+    }
+    return step == STEP_SEND ? write(channel->descriptor, data, length)
+                             : read(channel->descriptor, data, length);
+}
+
+/* Tries the step until the channel's timeout, and then fails with EAGAIN.
+ *
+ * A call on a socket with a timeout fails with EINTR after any signal, even after SIGSTOP and
+ * SIGCONT.  Each new call would wait for the whole timeout, so it gets only the rest.  A tool that
+ * was stopped beyond the deadline tries once more, because the response may have come meanwhile. */
+static ssize_t run_step(struct channel *channel, enum step step, void *data, size_t length)
+{
+    int64_t deadline_ms = units_monotonic_ms() + channel->timeout_ms;
+    int64_t left_ms = channel->timeout_ms;
+    bool was_interrupted = false;
+    ssize_t result;
+    for (;;) {
+        ERR_clear_error();
+        errno = 0;
+        result = try_step(channel, step, data, length);
+        if (result > 0 || errno != EINTR || left_ms <= 0) {
+            break;
+        }
+        was_interrupted = true;
+        left_ms = deadline_ms - units_monotonic_ms();
+        set_socket_timeout(channel, (int)MAX(left_ms, LAST_TRY_MS));
+    }
+    int cause = errno == EINTR ? EAGAIN : errno;
+    if (was_interrupted) {
+        set_socket_timeout(channel, channel->timeout_ms);
+    }
+    errno = cause;
+    return result;
 }
 
 static bool connect_to(struct channel *channel, const struct addrinfo *to, int timeout_ms)
@@ -104,9 +160,11 @@ static bool connect_to(struct channel *channel, const struct addrinfo *to, int t
     }
     channel_limit_waiting(channel, timeout_ms);
     (void)setsockopt(channel->descriptor, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    if (connect(channel->descriptor, to->ai_addr, to->ai_addrlen) != 0) {
-        /* EINPROGRESS is the timeout of a blocking socket (SO_SNDTIMEO). */
-        int cause = errno == EINPROGRESS ? ETIMEDOUT : errno;
+    if (run_step(channel, STEP_CONNECT, to->ai_addr, to->ai_addrlen) <= 0) {
+        /* The timeout of a blocking connect() is EINPROGRESS, and that of a repeated one EALREADY.
+         */
+        bool is_late = errno == EINPROGRESS || errno == EALREADY || errno == EAGAIN;
+        int cause = is_late ? ETIMEDOUT : errno;
         channel_close(channel);
         return channel_fail(channel, CHANNEL_SILENT, "%s", strerror(cause));
     }
@@ -198,32 +256,12 @@ static bool fail_transfer(struct channel *channel, int cause)
 
 /* ---- Bytes ---- */
 
-enum step { STEP_SHAKE_HANDS, STEP_SEND, STEP_RECEIVE };
-
-static ssize_t try_step(struct channel *channel, enum step step, void *data, size_t length)
-{
-    if (step == STEP_SHAKE_HANDS) {
-        return SSL_connect(channel->tls);
-    }
-    if (channel->tls != NULL) {
-        return step == STEP_SEND ? SSL_write(channel->tls, data, (int)length)
-                                 : SSL_read(channel->tls, data, (int)length);
-    }
-    return step == STEP_SEND ? write(channel->descriptor, data, length)
-                             : read(channel->descriptor, data, length);
-}
-
 /* Returns the number of bytes moved, 1 for a handshake, or 0 after a failure.  SIGPIPE is ignored
  * here alone, because the signal still ends a tool whose output nobody reads. */
 static size_t take_step(struct channel *channel, enum step step, void *data, size_t length)
 {
-    ssize_t result;
     sighandler_t handler = signal(SIGPIPE, SIG_IGN);
-    do {
-        ERR_clear_error();
-        errno = 0;
-        result = try_step(channel, step, data, length);
-    } while (result <= 0 && errno == EINTR);
+    ssize_t result = run_step(channel, step, data, length);
     if (result <= 0) {
         fail_transfer(channel, errno);
     }
