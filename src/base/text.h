@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * text.h -- compares C strings.
+ * text.h -- compares C strings, and inflects nouns.
  *
  * Locality: any; pure.
  */
@@ -8,11 +8,18 @@
 #define BASE_TEXT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <string.h>
 
 static inline bool text_begins_with(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Returns the ending of a regular noun behind this number. */
+static inline const char *text_plural(int64_t count)
+{
+    return count == 1 ? "" : "s";
 }
 
 #endif

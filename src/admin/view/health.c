@@ -5,6 +5,7 @@
 #include "admin/view/health.h"
 
 #include "archive/claim.h"
+#include "base/text.h"
 #include "broker/config/memory_budget.h"
 
 #include <inttypes.h>
@@ -199,11 +200,6 @@ add_problem(struct findings *findings, enum problem problem, const char *format,
                                     "remedy", row->remedy));
 }
 
-static const char *plural(int64_t count)
-{
-    return count == 1 ? "" : "s";
-}
-
 /* An older release tells no reason.  A reason that quotes the archive may be invalid UTF-8. */
 static void add_backup_failure(struct findings *findings, const struct view_broker *broker)
 {
@@ -230,13 +226,14 @@ static void check_report(struct findings *findings, const struct view_broker *br
     if (broker->failed_replicas > 0) {
         add_problem(findings, REPLICAS_FAILED,
                     "Broker %u has stopped %" PRId64 " replica%s after an error.", broker->id,
-                    broker->failed_replicas, plural(broker->failed_replicas));
+                    broker->failed_replicas, text_plural(broker->failed_replicas));
     }
     if (broker->diverged_directories > 0) {
         add_problem(findings, REPLICAS_DIVERGED,
                     "Broker %u keeps %" PRId64
                     " replica%s with acknowledged records that the cluster has lost.",
-                    broker->id, broker->diverged_directories, plural(broker->diverged_directories));
+                    broker->id, broker->diverged_directories,
+                    text_plural(broker->diverged_directories));
     }
     if (broker->upload_lag_ms / 60000 >= UPLOAD_LAG_MINUTES_MAX) {
         add_problem(findings, UPLOADS_BEHIND,
@@ -260,7 +257,7 @@ static void check_report(struct findings *findings, const struct view_broker *br
     } else if (report->certificate_days < CERTIFICATE_DAYS_MIN) {
         add_problem(findings, CERTIFICATE_EXPIRES,
                     "A certificate of broker %u expires in %d day%s.", broker->id,
-                    report->certificate_days, plural(report->certificate_days));
+                    report->certificate_days, text_plural(report->certificate_days));
     }
 }
 
@@ -277,19 +274,19 @@ static void check_archive(struct findings *findings, const struct view_broker *b
     if (broker->paused_retentions > 0) {
         add_problem(findings, RETENTION_PAUSED,
                     "Retention has stopped in %" PRId64 " tiered partition%s that broker %u leads.",
-                    broker->paused_retentions, plural(broker->paused_retentions), broker->id);
+                    broker->paused_retentions, text_plural(broker->paused_retentions), broker->id);
     }
     if (broker->objects_ahead > 0) {
         add_problem(findings, OBJECTS_AHEAD,
                     "The archive has %" PRId64
                     " object%s from another history of the partitions that broker %u leads.",
-                    broker->objects_ahead, plural(broker->objects_ahead), broker->id);
+                    broker->objects_ahead, text_plural(broker->objects_ahead), broker->id);
     }
     if (broker->lost_objects > 0) {
         add_problem(findings, OBJECTS_LOST,
                     "The archive lacks %" PRId64
                     " object%s of the partitions that broker %u leads.",
-                    broker->lost_objects, plural(broker->lost_objects), broker->id);
+                    broker->lost_objects, text_plural(broker->lost_objects), broker->id);
     }
 }
 
@@ -364,7 +361,7 @@ static void check_broker(struct findings *findings, const struct cluster_view *v
     if (broker->replicas_without_vote > 0) {
         add_problem(findings, WITHOUT_VOTE, "Broker %u has %" PRId64 " replica%s without a vote.",
                     broker->id, broker->replicas_without_vote,
-                    plural(broker->replicas_without_vote));
+                    text_plural(broker->replicas_without_vote));
     }
     if (broker->report_state == REPORT_GIVEN) {
         check_report(findings, broker);
@@ -441,13 +438,13 @@ static void name_queue(struct findings *findings, const struct view_backlog *bac
                     backlog->obstacle, full_stop(backlog->obstacle));
     } else if (problem == QUEUE_PARKS) {
         add_problem(findings, problem, "Queue %s of topic %s has parked %" PRId64 " job%s.", queue,
-                    topic, backlog->parked, plural(backlog->parked));
+                    topic, backlog->parked, text_plural(backlog->parked));
     } else {
         int64_t hours = backlog->grace_left_ms / MS_PER_HOUR + 1;
         add_problem(findings, problem,
                     "Queue %s has unfinished jobs that are past the retention of topic %s, and "
                     "will drop them within %" PRId64 " hour%s.",
-                    queue, topic, hours, plural(hours));
+                    queue, topic, hours, text_plural(hours));
     }
 }
 
@@ -470,7 +467,7 @@ static void check_queues(struct findings *findings, const struct filtered_view *
     }
     if (count > named) {
         add_problem(findings, problem, "Jobs are %s in %" PRId64 " %squeue%s.", state,
-                    count - named, named > 0 ? "more " : "", plural(count - named));
+                    count - named, named > 0 ? "more " : "", text_plural(count - named));
     }
 }
 
@@ -491,7 +488,7 @@ static void check_delay_topics(struct findings *findings, const struct filtered_
     }
     if (count > named) {
         add_problem(findings, DELAY_STALLED, "Messages are stalled in %" PRId64 " %sdelay topic%s.",
-                    count - named, named > 0 ? "more " : "", plural(count - named));
+                    count - named, named > 0 ? "more " : "", text_plural(count - named));
     }
 }
 
@@ -539,7 +536,7 @@ static void check_fragile_topics(struct findings *findings, const struct filtere
     if (count > named) {
         add_problem(findings, FRAGILE_TOPIC,
                     "The failure of one broker would stop %" PRId64 " %stopic%s.", count - named,
-                    named > 0 ? "more " : "", plural(count - named));
+                    named > 0 ? "more " : "", text_plural(count - named));
     }
 }
 

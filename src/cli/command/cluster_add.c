@@ -7,6 +7,7 @@
  * state.
  */
 #include "base/array.h"
+#include "base/text.h"
 #include "cli/client/admin_client.h"
 #include "cli/client/cluster_view.h"
 #include "cli/command/cluster_balance.h"
@@ -122,7 +123,7 @@ static int follow_moves(const struct addition *addition, struct balance_exchange
             fprintf(stderr,
                     "broker %d: waiting for %d replica%s to be filled; flotilla topic reassign "
                     "--list shows them\n",
-                    addition->broker_id, news->running_count, news->running_count == 1 ? "" : "s");
+                    addition->broker_id, news->running_count, text_plural(news->running_count));
         }
         progress_show("broker %d: %d of %d replicas to move", addition->broker_id, left, planned);
         status = news->state == BALANCE_NO_ORDER /* the controller leader has changed */

@@ -3,6 +3,7 @@
  * cluster_decommission.c -- flotilla cluster decommission: removes a broker from the cluster and
  * shows the progress, or cancels the removal.
  */
+#include "base/text.h"
 #include "cli/client/cluster_view.h"
 #include "cli/client/controller_call.h"
 #include "cli/command/command_table.h"
@@ -94,7 +95,8 @@ static int follow(const struct tool_options *options, long long broker_id)
         bool stays = broker != NULL && !member_is_true(broker, "leaving");
         long long replicas = member_or_zero(broker, "replicas");
         if (broker != NULL && !stays && replicas != shown && tool_shows_progress(options)) {
-            fprintf(stderr, "broker %lld: %lld replicas to move\n", broker_id, replicas);
+            fprintf(stderr, "broker %lld: %lld replica%s to move\n", broker_id, replicas,
+                    text_plural(replicas));
             shown = replicas;
         }
         json_decref(view);

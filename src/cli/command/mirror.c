@@ -3,6 +3,7 @@
  * mirror.c -- flotilla mirror run, status, verify and promote.
  */
 #include "cli/mirror/mirror.h"
+#include "base/text.h"
 #include "cli/client/partitions.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
@@ -136,7 +137,7 @@ static int run(struct mirror *mirror)
                           "bytes", (json_int_t)mirror->copied_bytes, "lag", (json_int_t)lag,
                           "duration_ms", (json_int_t)duration_ms),
                 "copied %s offset%s, %s, in %s; the lag is %s\n",
-                units_count(mirror->copied_offsets).text, mirror->copied_offsets == 1 ? "" : "s",
+                units_count(mirror->copied_offsets).text, text_plural(mirror->copied_offsets),
                 units_size(mirror->copied_bytes).text, units_duration(duration_ms).text,
                 units_count(lag).text);
     return is_good ? TOOL_DONE : TOOL_FAILED;
@@ -451,7 +452,7 @@ static int fit_commits(struct admin_client *admin, const struct mirror_choice *c
     tool_report(admin->options,
                 json_pack("{si si}", "topics", topics.count, "commits", fitted.commits),
                 "examined %d mirrored commit%s; none lies outside its log now\n", fitted.commits,
-                fitted.commits == 1 ? "" : "s");
+                text_plural(fitted.commits));
     return TOOL_DONE;
 }
 

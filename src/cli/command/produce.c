@@ -4,6 +4,7 @@
  *
  * The command succeeds only if all input was read and every message was acknowledged.
  */
+#include "base/text.h"
 #include "cli/client/admin_client.h"
 #include "cli/client/configs.h"
 #include "cli/client/delivery.h"
@@ -450,7 +451,7 @@ static int report(const struct production *production)
                                   "acknowledged", delivery->acknowledged, "failed", lost));
     } else if (lost == 0) {
         fprintf(stderr, "%lld message%s acknowledged\n", delivery->acknowledged,
-                delivery->acknowledged == 1 ? "" : "s");
+                text_plural(delivery->acknowledged));
     }
     if (lost != 0) {
         tool_fail("%lld of %lld messages were not acknowledged: %s", lost, delivery->sent,

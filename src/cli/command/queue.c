@@ -2,6 +2,7 @@
  *
  * queue.c -- flotilla queue list and describe.
  */
+#include "base/text.h"
 #include "cli/client/configs.h"
 #include "cli/client/queues.h"
 #include "cli/command/command_table.h"
@@ -11,9 +12,14 @@
 
 #include <stdio.h>
 
-static enum colour waiting_colour(const json_t *row)
+/* A queue keeps an abandoned message either for its dead letter, or parked. */
+static struct table_cell abandoned_cell(const json_t *row)
 {
-    return member_number(row, "dead_letters_waiting") > 0 ? COLOUR_RED : COLOUR_NONE;
+    long long count = member_number(row, "dead_letters_waiting");
+    if (member_number(row, "parked") > 0) {
+        count += member_number(row, "parked");
+    }
+    return table_cell(count > 0 ? COLOUR_RED : COLOUR_NONE, "%s", units_count(count).text);
 }
 
 static enum colour parked_colour(const json_t *row)
@@ -34,8 +40,9 @@ static void print_warnings(const struct tool_options *options, const json_t *que
     }
     if (!options->json && member_number(queue, "parked") > 0) {
         fflush(stdout);
-        tool_fail("%s has parked %lld messages; flotilla queue redrive releases them",
-                  member_text(queue, "queue"), member_number(queue, "parked"));
+        tool_fail("%s has parked %lld message%s; flotilla queue redrive releases parked ones",
+                  member_text(queue, "queue"), member_number(queue, "parked"),
+                  text_plural(member_number(queue, "parked")));
     }
     if (!options->json && json_is_integer(json_object_get(queue, "grace_ms"))) {
         fflush(stdout);
@@ -44,8 +51,8 @@ static void print_warnings(const struct tool_options *options, const json_t *que
                   units_duration(member_number(queue, "grace_ms")).text);
     }
     if (!options->json && !options->prefers_tables && member_number(queue, "dropped") > 0) {
-        tool_fail("%s has dropped %lld messages; -o table shows them", member_text(queue, "queue"),
-                  member_number(queue, "dropped"));
+        tool_fail("%s has dropped %lld message%s; -o table shows more", member_text(queue, "queue"),
+                  member_number(queue, "dropped"), text_plural(member_number(queue, "dropped")));
     }
 }
 
@@ -59,12 +66,12 @@ static void print_warnings(const struct tool_options *options, const json_t *que
     {">DEAD LETTERS", .count = "dead_letters"}, \
     {">DROPPED", .count = "dropped", .colour = dropped_colour}, \
     {">OLDEST", .duration = "oldest_ms"}
-/* Scripts read these from a pipe. */
+/* Scripts read these from a pipe, so their headings must stay. */
 #define PLAIN_COLUMNS \
     {">LAG", .count = "lag"}, \
     {">IN FLIGHT", .count = "in_flight"}, \
     {">RETRYING", .count = "retrying"}, \
-    {">GIVEN UP", .count = "dead_letters_waiting", .colour = waiting_colour}, \
+    {">GIVEN UP", .cell = abandoned_cell}, \
     {">OLDEST", .duration = "oldest_ms"}
 /* clang-format on */
 
@@ -216,7 +223,7 @@ static int run_queue_describe(const struct tool_options *options)
     "LAG counts the messages that are WAITING, or HELD by workers.  PARKED ones were\n"            \
     "rejected or are out of attempts, and wait for flotilla queue redrive.\n"                      \
     "In a pipe, add -o table for these and the finished ones.  Without it, GIVEN UP\n"             \
-    "counts only the messages that wait for the dead-letter topic."
+    "counts the abandoned messages that are parked or wait for the dead-letter topic."
 
 const struct tool_command command_queue_list = {
     .group = "queue",

@@ -3,6 +3,7 @@
  * queue_redrive.c -- flotilla queue redrive: releases the parked jobs of a queue, or sends its dead
  * letters back to its topics.
  */
+#include "base/text.h"
 #include "cli/client/queues.h"
 #include "cli/client/redrive_client.h"
 #include "cli/command/command_table.h"
@@ -18,11 +19,11 @@ static void report(const struct tool_options *options, const struct redrive_orde
     if (*result->topic == 0) {
         tool_report(options, row, "%s %lld parked message%s of %s\n",
                     order->is_dry_run ? "would release" : "released", result->released,
-                    result->released == 1 ? "" : "s", tool_shown(order->queue));
+                    text_plural(result->released), tool_shown(order->queue));
     } else {
         tool_report(options, row, "%s %lld dead letter%s of %s back\n",
                     order->is_dry_run ? "would send" : "sent", result->sent,
-                    result->sent == 1 ? "" : "s", tool_shown(order->queue));
+                    text_plural(result->sent), tool_shown(order->queue));
     }
 }
 

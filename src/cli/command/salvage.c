@@ -7,6 +7,7 @@
  */
 #include "base/array.h"
 #include "base/map.h"
+#include "base/text.h"
 #include "cli/client/records.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/message_json.h"
@@ -220,13 +221,13 @@ static int print_visible(struct salvage *salvage)
         }
     }
     if (earlier > 0) {
-        tool_fail("warning: printed %lld records below offset %lld, whose transactions were "
+        tool_fail("warning: printed %lld record%s below offset %lld, whose transactions were "
                   "committed after it; leave them out if the partition shows them",
-                  earlier, (long long)salvage->from_offset);
+                  earlier, text_plural(earlier), (long long)salvage->from_offset);
     }
     if (undecided > 0) {
-        tool_fail("warning: left out %lld records of transactions that were open in this copy",
-                  undecided);
+        tool_fail("warning: left out %lld record%s of transactions that were open in this copy",
+                  undecided, text_plural(undecided));
     }
     return is_whole ? TOOL_DONE : TOOL_FAILED;
 }

@@ -2,6 +2,7 @@
  *
  * schema.c -- flotilla schema list, get, register, check, configure and delete.
  */
+#include "base/text.h"
 #include "cli/client/registry_http.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/line_reader.h"
@@ -368,7 +369,7 @@ static int delete_versions(struct call *call)
                                "permanent", is_permanent);
     return tool_report(call->options, result, "%s: %s version%s %s\n", tool_shown(call->subject),
                        is_permanent ? "permanently deleted" : "soft-deleted",
-                       member_length(result, "versions") == 1 ? "" : "s",
+                       text_plural((int64_t)member_length(result, "versions")),
                        member_list(result, "versions"));
 }
 

@@ -2,6 +2,7 @@
  *
  * topic_resize.c -- flotilla topic add-partitions and trim.
  */
+#include "base/text.h"
 #include "cli/client/partitions.h"
 #include "cli/client/topics.h"
 #include "cli/command/choice.h"
@@ -104,7 +105,7 @@ static void report_trim(const struct admin_client *admin, const struct targets *
         } else if (errors[i].code == WIRE_ERROR_NONE) {
             printf("%s-%d: %s %lld record%s before offset %lld\n", tool_shown(at->topic->name),
                    at->index, is_dry_run ? "would delete" : "deleted", deleted,
-                   deleted == 1 ? "" : "s", start);
+                   text_plural(deleted), start);
         }
     }
     if (admin->options->json) {

@@ -4,6 +4,7 @@
  */
 #include "cli/command/topic_view.h"
 
+#include "base/text.h"
 #include "cli/client/configs.h"
 #include "cli/command/choice.h"
 #include "cli/command/command_table.h"
@@ -106,7 +107,7 @@ static void print_list_lines(const json_t *rows, bool is_quiet)
         long long partitions = member_number(row, "partitions");
         fputs(member_text(row, "name"), stdout);
         if (!is_quiet) {
-            printf("  (%lld partition%s)", partitions, partitions == 1 ? "" : "s");
+            printf("  (%lld partition%s)", partitions, text_plural(partitions));
         }
         putchar('\n');
     }
@@ -274,7 +275,7 @@ static void print_topic(const struct tool_options *options, const struct topic_v
     const char *name;
     json_t *config;
     printf("%s: %d partition%s\n", tool_shown(topic->name), topic->partition_count,
-           topic->partition_count == 1 ? "" : "s");
+           text_plural(topic->partition_count));
     if (options->prefers_tables) {
         table_print(rows, is_tiered(configs) ? tiered_columns : partition_columns);
         print_holds(rows);

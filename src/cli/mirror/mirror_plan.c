@@ -3,6 +3,7 @@
  * mirror_plan.c -- gives each chosen topic of the source a mirror topic with the same partitions
  * and configs.
  */
+#include "base/text.h"
 #include "cli/mirror/mirror_steps.h"
 
 #include "base/memory.h"
@@ -64,7 +65,7 @@ static bool grow(struct mirror *mirror, const struct mirror_topic *topic)
     } else if (!mirror->target->options->json) {
         progress_end();
         printf("mirroring %s with %d partition%s\n", tool_shown(from->name), from->partition_count,
-               from->partition_count == 1 ? "" : "s");
+               text_plural(from->partition_count));
         fflush(stdout);
     }
     return error == WIRE_ERROR_NONE;

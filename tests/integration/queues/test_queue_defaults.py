@@ -90,14 +90,19 @@ def test_given_up_jobs_are_parked_shown_and_released(make_cluster):
     wait_until_told(cluster, "queue", parked_records=3, waiting_records=1, archiving_records=0)
     wait_for(lambda: cluster.brokers[1].metric("flotilla_share_records", 'state="parked"') == 3, "the broker's sum")
     assert "Queue jobs of topic jobs has parked 3 jobs" in wait_for(lambda: problems(cluster).get("queue_parked_jobs"), "health")
-    assert "has parked 3 messages" in cluster.tool("queue", "list").stderr
+    for command in ["list"], ["describe", "jobs"]:
+        shown = cluster.tool("queue", *command)
+        lines = shown.stdout.splitlines()
+        heading = next(index for index, line in enumerate(lines) if line.split()[-3:] == ["GIVEN", "UP", "OLDEST"])
+        assert lines[heading + 1].split()[-2] == "3" and "has parked 3 messages;" in shown.stderr
     assert [(job["offset"], job["state"]) for job in map(json.loads, run(cluster, queue, "peek", "--parked").splitlines())] == [
         (0, "parked"), (2, "parked"), (3, "parked")]
 
     Member(queue).expect(0)
     assert cluster.tool("queue", "redrive", "jobs", "--dry-run").stdout == "would release 3 parked messages of jobs\n"
-    assert ask_console(cluster.brokers[1], "/v1/redrive", {"queue": "jobs", "count": 1}).json.items() >= {"released": 1, "more": True}.items()
-    assert [json.loads(run(cluster, queue, "redrive"))["released"] for _ in range(2)] == [2, 0]
+    assert ask_console(cluster.brokers[1], "/v1/redrive", {"queue": "jobs", "count": 2}).json.items() >= {"released": 2, "more": True}.items()
+    wait_for(lambda: "has parked 1 message;" in cluster.tool("queue", "describe", "jobs").stderr, "the singular")
+    assert [json.loads(run(cluster, queue, "redrive"))["released"] for _ in range(2)] == [1, 0]
     assert queue.worker().take() == [(0, 0, 1), (2, 4, 1)] and queue.brokers.end_offset("jobs") == 5
 
 
