@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/crc32c.h"
+#include "base/time_units.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +15,6 @@
 #define MANIFEST_VERSION 1
 #define CHECKSUM_POSITION 6
 #define CHECKED_POSITION 10
-#define DAY_MS 86400000u
 
 /* ---- Names and keys ---- */
 
@@ -27,12 +27,12 @@ static unsigned days_of_month(unsigned year, unsigned month)
 
 static void format_time(char name[BACKUP_NAME_SIZE], uint64_t time_ms)
 {
-    uint64_t day = time_ms / DAY_MS;
+    uint64_t day = time_ms / MS_PER_DAY;
     unsigned month = 1970 * 12;
     for (; day >= days_of_month(month / 12, month % 12); month++) {
         day -= days_of_month(month / 12, month % 12);
     }
-    unsigned ms = (unsigned)(time_ms % DAY_MS);
+    unsigned ms = (unsigned)(time_ms % MS_PER_DAY);
     snprintf(name, BACKUP_NAME_SIZE, "%04u%02u%02u-%02u%02u%02u-%03u", month / 12 % 10000,
              month % 12 + 1, (unsigned)day % 31 + 1, ms / 3600000, ms / 60000 % 60, ms / 1000 % 60,
              ms % 1000);

@@ -4,6 +4,7 @@
  */
 #include "broker/first_start.h"
 
+#include "base/path.h"
 #include "base/trace.h"
 #include "broker/identity/data_directory.h"
 #include "io/file.h"
@@ -13,11 +14,6 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-
-static bool path_of(char path[PATH_MAX], const char *directory, const char *name)
-{
-    return snprintf(path, PATH_MAX, "%s/%s", directory, name) < PATH_MAX;
-}
 
 /* Kafka's log.dirs is a list.  A directory that exists may have any name. */
 static bool is_one_path(const char *path, char *error, size_t error_size)
@@ -36,8 +32,8 @@ static bool is_one_path(const char *path, char *error, size_t error_size)
  */
 static bool is_free_of_kafka(const char *path, char *error, size_t error_size)
 {
-    char file[PATH_MAX];
-    if (!(path_of(file, path, "meta.properties") && io_path_exists(file)) ||
+    char file[PATH_BYTES_MAX];
+    if (!(path_join(file, path, "meta.properties") && io_path_exists(file)) ||
         data_directory_is_used(path)) {
         return true;
     }
@@ -57,8 +53,8 @@ bool first_start_check_place(const char *path, char *error, size_t error_size)
  * the broker may not read the parent, whoever made the directory has done so. */
 static int sync_name(const char *directory)
 {
-    char parent[PATH_MAX];
-    int result = path_of(parent, directory, "..") ? io_directory_sync(parent) : -ENAMETOOLONG;
+    char parent[PATH_BYTES_MAX];
+    int result = path_join(parent, directory, "..") ? io_directory_sync(parent) : -ENAMETOOLONG;
     if (result == -EACCES) {
         trace_warn("cannot sync directory %s: %s; a power loss may undo the creation of the data "
                    "directory",
@@ -77,10 +73,11 @@ static bool stop_listing(const char *name, void *context)
 
 static bool is_allowed(const char *path)
 {
-    char mark[PATH_MAX];
+    char mark[PATH_BYTES_MAX];
     char boot[IO_BOOT_ID_BYTES];
     struct buf *content = NULL;
-    if (!path_of(mark, path, FIRST_START_FILE) || io_path_read(mark, sizeof boot, &content) != 0) {
+    if (!path_join(mark, path, FIRST_START_FILE) ||
+        io_path_read(mark, sizeof boot, &content) != 0) {
         return false;
     }
     bool is_of_earlier_boot = io_process_boot_id(boot) && content->length_bytes == sizeof boot &&
@@ -109,14 +106,14 @@ bool first_start_is_past_or_allowed(const char *path, char *error, size_t error_
 
 enum first_start_result first_start_allow(const char *path, char *error, size_t error_size)
 {
-    char mark[PATH_MAX];
+    char mark[PATH_BYTES_MAX];
     if (data_directory_is_used(path)) {
         return FIRST_START_PAST;
     }
     if (!first_start_check_place(path, error, error_size)) {
         return FIRST_START_FAILED;
     }
-    int result = path_of(mark, path, FIRST_START_FILE) ? io_directory_make(path) : -ENAMETOOLONG;
+    int result = path_join(mark, path, FIRST_START_FILE) ? io_directory_make(path) : -ENAMETOOLONG;
     result = result != 0 ? result : sync_name(path);
     char boot[IO_BOOT_ID_BYTES] = "";
     size_t boot_bytes = io_process_boot_id(boot) ? sizeof boot : 0;
@@ -129,8 +126,8 @@ enum first_start_result first_start_allow(const char *path, char *error, size_t 
 
 void first_start_end(const char *path)
 {
-    char mark[PATH_MAX];
-    if (path_of(mark, path, FIRST_START_FILE)) {
+    char mark[PATH_BYTES_MAX];
+    if (path_join(mark, path, FIRST_START_FILE)) {
         (void)io_path_remove(mark); /* a mark that stays means nothing beside `meta` */
     }
 }

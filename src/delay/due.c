@@ -4,12 +4,9 @@
  */
 #include "delay/due.h"
 
-#define STEP_BACK_MS_MAX 5000
+#include "base/min_max.h"
 
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
+#define STEP_BACK_MS_MAX 5000
 
 /* Raises *due_ms to the time that the header names.  Returns NULL, or what is wrong. */
 static const char *follow_header(const struct wire_header *header, int64_t appended_ms,
@@ -20,7 +17,7 @@ static const char *follow_header(const struct wire_header *header, int64_t appen
         if (!delay_parse_duration(header->value, &ms)) {
             return "The header deliver-after is no duration such as 30s, 2h or 1h30m.";
         }
-        *due_ms = larger(*due_ms, delay_clamp(appended_ms + ms));
+        *due_ms = max_i64(*due_ms, delay_clamp(appended_ms + ms));
     } else if (delay_header_is(header, DELAY_HEADER_AT)) {
         if (!delay_parse_time(header->value, &ms)) {
             return "The header deliver-at is neither milliseconds since 1970 as text, nor a time "
@@ -29,7 +26,7 @@ static const char *follow_header(const struct wire_header *header, int64_t appen
         if (ms >= DELAY_SECONDS_MIN && ms < DELAY_SECONDS_END) {
             return "The header deliver-at seems to count seconds: send milliseconds since 1970.";
         }
-        *due_ms = larger(*due_ms, delay_clamp(ms));
+        *due_ms = max_i64(*due_ms, delay_clamp(ms));
     }
     return NULL;
 }
@@ -47,7 +44,7 @@ const char *delay_record_due(const struct wire_batch *batch, const struct wire_r
         problem = problem != NULL ? problem : found;
     }
     if (*due_ms < 0) {
-        *due_ms = larger(appended_ms, delay_clamp(batch->base_timestamp));
+        *due_ms = max_i64(appended_ms, delay_clamp(batch->base_timestamp));
     }
     if (problem == NULL && *due_ms - appended_ms > DELAY_MS_MAX) {
         problem = "The record is due in more than 366 days, which is the longest delay.";

@@ -4,13 +4,14 @@
  */
 #include "delay/time_text.h"
 
+#include "base/time_units.h"
+
 #include <ctype.h>
 #include <string.h>
 
 #define DIGITS_MAX 15
-#define DAY_MS INT64_C(86400000)
-#define MS_NS INT64_C(1000000)
-#define SECOND_NS (1000 * MS_NS)
+#define MS_NS ((int64_t)NS_PER_MS)
+#define SECOND_NS ((int64_t)NS_PER_SECOND)
 
 /* ---- Text ---- */
 
@@ -297,7 +298,7 @@ bool delay_parse_printed_time(struct wire_bytes text, int64_t *time_ms)
     if (!read_iso_time(text, &time) && !read_english_time(text, &time)) {
         return false;
     }
-    *time_ms = time.days * DAY_MS + time.clock_ms - time.east_minutes * 60000;
+    *time_ms = time.days * MS_PER_DAY + time.clock_ms - time.east_minutes * 60000;
     return true;
 }
 

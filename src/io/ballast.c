@@ -4,18 +4,11 @@
  */
 #include "io/ballast.h"
 
+#include "base/path.h"
 #include "io/file.h"
 
 #include <errno.h>
 #include <stdio.h>
-
-#define PATH_BYTES_MAX 4096
-
-static bool directory_path(char path[PATH_BYTES_MAX], const char *data_directory)
-{
-    int length = snprintf(path, PATH_BYTES_MAX, "%s/reserve", data_directory);
-    return length > 0 && length < PATH_BYTES_MAX;
-}
 
 static bool file_path(char path[PATH_BYTES_MAX], const char *data_directory, unsigned number)
 {
@@ -32,7 +25,8 @@ bool ballast_is_there(const char *data_directory)
 int ballast_take(const char *data_directory)
 {
     char path[PATH_BYTES_MAX];
-    int result = directory_path(path, data_directory) ? io_directory_make(path) : -ENAMETOOLONG;
+    int result =
+        path_join(path, data_directory, "reserve") ? io_directory_make(path) : -ENAMETOOLONG;
     for (unsigned i = 0; i < BALLAST_FILES && result == 0; i++) {
         result = file_path(path, data_directory, i)
                      ? io_path_hold(path, BALLAST_BYTES / BALLAST_FILES)
@@ -47,7 +41,7 @@ int ballast_take(const char *data_directory)
 void ballast_give_back(const char *data_directory)
 {
     char path[PATH_BYTES_MAX];
-    if (directory_path(path, data_directory)) {
+    if (path_join(path, data_directory, "reserve")) {
         (void)io_directory_remove_tree(path);
     }
 }

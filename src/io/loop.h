@@ -15,12 +15,10 @@
 #define IO_LOOP_H
 
 #include "base/list.h"
+#include "base/time_units.h"
 
 #include <stdbool.h>
 #include <stdint.h>
-
-#define NS_PER_MS 1000000ull
-#define NS_PER_SECOND 1000000000ull
 
 struct io_loop;
 

@@ -9,7 +9,9 @@
  */
 #include "log/disk_costs.h"
 
-#define NS_PER_MS 1000000ull
+#include "base/min_max.h"
+#include "base/time_units.h"
+
 #define WINDOW_NS (500 * NS_PER_MS)
 #define SLOW_FLUSH_NS (8 * NS_PER_MS)
 #define SLOW_FLUSH_FACTOR 4 /* times the shortest flush */
@@ -49,16 +51,6 @@ struct estimate {
 
 enum limit { LIMIT_NONE, LIMIT_BANDWIDTH, LIMIT_SYNCS };
 
-static uint64_t smaller(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
-
-static uint64_t larger(uint64_t left, uint64_t right)
-{
-    return left > right ? left : right;
-}
-
 /* A steady load keeps any disk busy, but its flushes do not wait for each other. */
 static bool is_congested(const struct window *window)
 {
@@ -82,7 +74,7 @@ static void measure_bandwidth(struct estimate *estimate, const struct window *wi
 {
     if (window->is_mostly_wal || window->bytes / window->syncs >= LOG_WAL_THRESHOLD_MAX ||
         window->bytes_per_ms > estimate->bytes_per_ms) {
-        estimate->bytes_per_ms = larger(window->bytes_per_ms, BYTES_PER_MS_MIN);
+        estimate->bytes_per_ms = max_u64(window->bytes_per_ms, BYTES_PER_MS_MIN);
     } else if (estimate->bytes_per_ms < BYTES_PER_MS_FIRST) {
         bool is_recycling = window->sums[LOG_DISK_RECYCLED_BYTES] > window->bytes / 2;
         uint64_t divisor = is_recycling ? RECYCLING_STEP_DIVISOR : BANDWIDTH_STEP_DIVISOR;
@@ -112,7 +104,7 @@ static enum limit measure(struct estimate *estimate, const struct window *window
 
 static uint64_t step_towards(uint64_t bytes, uint64_t goal, uint64_t step)
 {
-    return bytes > goal ? larger(bytes - step, goal) : smaller(bytes + step, goal);
+    return bytes > goal ? max_u64(bytes - step, goal) : min_u64(bytes + step, goal);
 }
 
 static uint64_t next_threshold(const struct estimate *estimate, const struct window *window,
@@ -121,10 +113,10 @@ static uint64_t next_threshold(const struct estimate *estimate, const struct win
     /* The disk writes so many bytes twice in the time of one sync. */
     uint64_t break_even = estimate->bytes_per_ms * estimate->sync_ns / NS_PER_MS / 2;
     if (limit == LIMIT_SYNCS) {
-        return larger(smaller(break_even, LOG_WAL_THRESHOLD_MAX), estimate->threshold_bytes);
+        return max_u64(min_u64(break_even, LOG_WAL_THRESHOLD_MAX), estimate->threshold_bytes);
     }
     uint64_t bytes =
-        smaller(estimate->threshold_bytes, larger(break_even, LOG_WAL_THRESHOLD_DEFAULT));
+        min_u64(estimate->threshold_bytes, max_u64(break_even, LOG_WAL_THRESHOLD_DEFAULT));
     if (limit == LIMIT_NONE || !is_congested(window)) {
         return step_towards(bytes, LOG_WAL_THRESHOLD_DEFAULT, bytes / THRESHOLD_STEP_DIVISOR);
     }
@@ -140,14 +132,14 @@ static uint64_t next_period(const struct estimate *estimate, const struct window
                             enum limit limit)
 {
     uint64_t count = window->sums[LOG_DISK_OWN_FLUSHES];
-    uint64_t usual_ns = window->sums[LOG_DISK_OWN_NS] / larger(count, 1);
+    uint64_t usual_ns = window->sums[LOG_DISK_OWN_NS] / max_u64(count, 1);
     bool is_needed = limit != LIMIT_NONE && is_congested(window) &&
                      window->sums[LOG_DISK_SLOW_FLUSHES] < window->syncs / 2 &&
                      window->sums[LOG_DISK_OWN_BYTES] < count * LOG_WAL_THRESHOLD_MAX;
     uint64_t period_ns =
-        smaller(usual_ns - usual_ns / 16,
+        min_u64(usual_ns - usual_ns / 16,
                 is_needed ? 2 * estimate->period_ns + SLOW_FLUSH_NS : estimate->period_ns / 8 * 7);
-    return period_ns < NS_PER_MS ? 0 : smaller(period_ns, LOG_FLUSH_PERIOD_NS_MAX);
+    return period_ns < NS_PER_MS ? 0 : min_u64(period_ns, LOG_FLUSH_PERIOD_NS_MAX);
 }
 
 /* A load that fills a record in the shortest linger is heavy.  The linger has a millisecond for
@@ -159,13 +151,13 @@ static uint64_t next_linger(const struct window *window)
     }
     uint64_t shards =
         (window->sums[LOG_DISK_WAL_BUSY_NS] + window->length_ns / 2) / window->length_ns;
-    return smaller(larger(shards * NS_PER_MS, LINGER_NS_MIN), LINGER_NS_MAX);
+    return min_u64(max_u64(shards * NS_PER_MS, LINGER_NS_MIN), LINGER_NS_MAX);
 }
 
 /* Returns a count of windows, less those that pass in this time. */
 static uint32_t counted_down(uint32_t windows, uint64_t passed_ns)
 {
-    return windows - (uint32_t)smaller(windows, passed_ns / WINDOW_NS);
+    return windows - (uint32_t)min_u64(windows, passed_ns / WINDOW_NS);
 }
 
 /* The linger can hide the congestion as well as cause it, so only a pause ends both. */
@@ -173,16 +165,16 @@ static uint32_t next_congestion(const struct log_disk_costs *costs, const struct
 {
     uint32_t congestion = atomic_load(&costs->congestion);
     if (is_busy_and_congested(window)) {
-        return (uint32_t)smaller(congestion + CONGESTION_STEP, CONGESTION_MAX);
+        return (uint32_t)min_u64(congestion + CONGESTION_STEP, CONGESTION_MAX);
     }
     /* The first term carries the fraction of a window that the last count left over. */
     congestion = counted_down(congestion, window->begin_ns % WINDOW_NS + window->length_ns);
     if (atomic_load(&costs->pause) == LOG_PAUSE_JUDGING) {
-        return (uint32_t)smaller(congestion, LOG_CONGESTION_LASTING - 1);
+        return (uint32_t)min_u64(congestion, LOG_CONGESTION_LASTING - 1);
     }
     bool is_lingering = log_disk_is_congested(costs) && atomic_load(&costs->linger_ns) > 0 &&
                         next_linger(window) > 0;
-    return is_lingering ? (uint32_t)larger(congestion, LOG_CONGESTION_LASTING) : congestion;
+    return is_lingering ? (uint32_t)max_u64(congestion, LOG_CONGESTION_LASTING) : congestion;
 }
 
 /* A write-back can span two windows, so the second one gets what exceeds the first one's records.
@@ -195,16 +187,16 @@ static struct window take_window(struct log_disk_costs *costs, uint64_t begin_ns
     for (int sum = 0; sum < LOG_DISK_SUMS; sum++) {
         sums[sum] = atomic_exchange(&costs->sums[sum], 0);
     }
-    uint64_t copied_bytes = smaller(sums[LOG_DISK_WRITTEN_BACK_BYTES], sums[LOG_DISK_WAL_BYTES]);
+    uint64_t copied_bytes = min_u64(sums[LOG_DISK_WRITTEN_BACK_BYTES], sums[LOG_DISK_WAL_BYTES]);
     log_disk_costs_note_write_back(
-        costs, smaller(sums[LOG_DISK_WRITTEN_BACK_BYTES] - copied_bytes, 3 * copied_bytes));
+        costs, min_u64(sums[LOG_DISK_WRITTEN_BACK_BYTES] - copied_bytes, 3 * copied_bytes));
     window.bytes = sums[LOG_DISK_OWN_BYTES] + sums[LOG_DISK_WAL_BYTES] + copied_bytes;
-    window.syncs = larger(sums[LOG_DISK_OWN_FLUSHES] + sums[LOG_DISK_WAL_FLUSHES], 1);
+    window.syncs = max_u64(sums[LOG_DISK_OWN_FLUSHES] + sums[LOG_DISK_WAL_FLUSHES], 1);
     window.is_mostly_wal = sums[LOG_DISK_WAL_BYTES] > sums[LOG_DISK_OWN_BYTES];
-    uint64_t rate = larger(window.bytes / (length_ns / NS_PER_MS), 1);
+    uint64_t rate = max_u64(window.bytes / (length_ns / NS_PER_MS), 1);
     _Atomic uint64_t *last_rate =
         window.is_mostly_wal ? &costs->last_wal_bytes_per_ms : &costs->last_own_bytes_per_ms;
-    window.bytes_per_ms = larger(rate, atomic_exchange(last_rate, rate));
+    window.bytes_per_ms = max_u64(rate, atomic_exchange(last_rate, rate));
     window.has_stall = rate < window.bytes_per_ms / 4 * 3;
     return window;
 }
@@ -267,7 +259,7 @@ static void add(struct log_disk_costs *costs, enum log_disk_sum sum, uint64_t am
 void log_disk_costs_begin_flush(struct log_disk_costs *costs, uint64_t now_ns)
 {
     if (atomic_fetch_add(&costs->running, 1) == 0) {
-        add(costs, LOG_DISK_IDLE_NS, now_ns - smaller(atomic_load(&costs->idle_since_ns), now_ns));
+        add(costs, LOG_DISK_IDLE_NS, now_ns - min_u64(atomic_load(&costs->idle_since_ns), now_ns));
     }
 }
 
@@ -282,7 +274,7 @@ void log_disk_costs_end_flush(struct log_disk_costs *costs, struct log_disk_work
         shortest_ns = work.duration_ns;
         atomic_store(&costs->shortest_ns, shortest_ns);
     }
-    bool is_slow = work.duration_ns >= larger(SLOW_FLUSH_NS, SLOW_FLUSH_FACTOR * shortest_ns);
+    bool is_slow = work.duration_ns >= max_u64(SLOW_FLUSH_NS, SLOW_FLUSH_FACTOR * shortest_ns);
     add(costs, LOG_DISK_SLOW_FLUSHES, is_slow);
     add(costs, LOG_DISK_SLOW_FLUSH_NS, is_slow ? work.duration_ns : 0);
     add(costs, work.is_wal ? LOG_DISK_WAL_FLUSHES : LOG_DISK_OWN_FLUSHES, work.bytes > 0);
@@ -300,7 +292,7 @@ bool log_disk_is_congested_at(const struct log_disk_costs *costs, uint64_t now_n
 {
     uint64_t idle_ns = atomic_load(&costs->sums[LOG_DISK_IDLE_NS]);
     if (atomic_load(&costs->running) == 0) {
-        idle_ns += now_ns - smaller(atomic_load(&costs->idle_since_ns), now_ns);
+        idle_ns += now_ns - min_u64(atomic_load(&costs->idle_since_ns), now_ns);
     }
     return counted_down(atomic_load(&costs->congestion), idle_ns) >= LOG_CONGESTION_LASTING;
 }
@@ -314,5 +306,5 @@ void log_disk_costs_note_write_back(struct log_disk_costs *costs, uint64_t bytes
 void log_disk_costs_note_wal_gap(struct log_disk_costs *costs, uint64_t gap_ns)
 {
     uint64_t linger_ns = atomic_load_explicit(&costs->linger_ns, memory_order_relaxed);
-    add(costs, LOG_DISK_WAL_BUSY_NS, smaller(gap_ns, larger(linger_ns, LINGER_NS_MIN)));
+    add(costs, LOG_DISK_WAL_BUSY_NS, min_u64(gap_ns, max_u64(linger_ns, LINGER_NS_MIN)));
 }

@@ -20,7 +20,7 @@
 
 static uint64_t known_commit(const struct raft *raft)
 {
-    return raft_max(raft->commit_index, raft->earlier_commit);
+    return max_u64(raft->commit_index, raft->earlier_commit);
 }
 
 bool raft_contradicts_commit(const struct raft *raft, uint64_t index, uint64_t term)
@@ -39,7 +39,7 @@ void raft_truncate(struct raft *raft, uint64_t from_index)
     ensure(from_index > raft->commit_index);
     raft_terms_truncate(raft, from_index);
     raft_writes_cap(raft, from_index - 1);
-    raft->verified_index = raft_min(raft->verified_index, from_index - 1);
+    raft->verified_index = min_u64(raft->verified_index, from_index - 1);
     /* The leader's entries replace those that this node could not read. */
     raft->no_campaign_until_ticks = 0;
     raft->is_log_changed = true;
@@ -112,10 +112,10 @@ static void refuse(struct raft *raft, const struct raft_message *message)
 {
     require(message->index >= raft->first_index); /* every leader has the entries before */
     uint64_t hint = raft->first_index - 1;
-    raft_terms_find_last(raft, raft_min(message->index, raft->last_index), message->index_term,
+    raft_terms_find_last(raft, min_u64(message->index, raft->last_index), message->index_term,
                          &hint);
     if (message->index > raft->commit_index) {
-        hint = raft_max(hint, raft->commit_index);
+        hint = max_u64(hint, raft->commit_index);
     }
     ensure(hint <= raft->last_index);
     struct raft_message *reply = raft_push(raft, RAFT_MESSAGE_APPEND_REPLY, message->from);
@@ -129,8 +129,8 @@ static void refuse(struct raft *raft, const struct raft_message *message)
 static void verify(struct raft *raft, uint64_t index, uint64_t leader_commit)
 {
     require(raft->role != RAFT_LEADER);
-    raft->verified_index = raft_max(raft->verified_index, raft_min(index, raft->last_index));
-    uint64_t commit = raft_min(leader_commit, raft->verified_index);
+    raft->verified_index = max_u64(raft->verified_index, min_u64(index, raft->last_index));
+    uint64_t commit = min_u64(leader_commit, raft->verified_index);
     if (commit > raft->commit_index) {
         raft_set_commit(raft, commit);
     }
@@ -159,7 +159,7 @@ static uint64_t part_held(const struct raft *raft, const struct raft_entry *entr
     if (entry->kind != RAFT_ENTRY_DATA || !has_entry(raft, entry->first_index, entry->term)) {
         return last;
     }
-    raft_terms_find_last(raft, raft_min(entry->last_index, raft->last_index), entry->term, &last);
+    raft_terms_find_last(raft, min_u64(entry->last_index, raft->last_index), entry->term, &last);
     return last;
 }
 
@@ -235,7 +235,7 @@ void raft_receive_heartbeat(struct raft *raft, const struct raft_message *messag
     if (message->barrier == 0) {
         return; /* this heartbeat only carries the commit index */
     }
-    raft->heartbeat_barrier = raft_max(raft->heartbeat_barrier, message->barrier);
+    raft->heartbeat_barrier = max_u64(raft->heartbeat_barrier, message->barrier);
     raft_quiesce_accept(raft, message);
     raft->is_heartbeat_reply_due = true;
     raft->is_dirty = true;

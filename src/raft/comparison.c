@@ -147,7 +147,7 @@ enum raft_result raft_recover_from_newest(struct raft *raft, const uint32_t *los
                                           uint32_t lost_count, uint64_t now_ticks)
 {
     require(!raft->is_collected);
-    raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
+    raft->now_ticks = max_u64(raft->now_ticks, now_ticks);
     enum raft_result result = raft_can_recover_from_newest(raft, lost, lost_count);
     if (result != RAFT_OK || raft_recovery_is_alone(raft) ||
         (raft->comparison != NULL && is_same_order(raft->comparison, lost, lost_count))) {

@@ -48,7 +48,7 @@ static void push_ack(struct raft *raft)
     if (raft->leader == 0 || raft->role == RAFT_LEADER) {
         return;
     }
-    uint64_t durable = raft_min(raft->verified_index, raft->saved_index);
+    uint64_t durable = min_u64(raft->verified_index, raft->saved_index);
     bool is_complete = durable == raft->verified_index;
     if (!raft->is_ack_due || (!is_complete && durable <= raft->acked_index)) {
         return;
@@ -57,7 +57,7 @@ static void push_ack(struct raft *raft)
     reply->granted = true;
     reply->index = durable;
     reply->hint_term = raft->nonce;
-    raft->acked_index = raft_max(raft->acked_index, durable);
+    raft->acked_index = max_u64(raft->acked_index, durable);
     raft->is_ack_due = !is_complete;
 }
 
@@ -69,7 +69,7 @@ static void push_heartbeat_reply(struct raft *raft)
     }
     ensure(raft->role != RAFT_LEADER); /* entering a term cancels the reply */
     struct raft_message *reply = raft_push(raft, RAFT_MESSAGE_HEARTBEAT_REPLY, raft->leader);
-    reply->index = raft_min(raft->verified_index, raft->saved_index);
+    reply->index = min_u64(raft->verified_index, raft->saved_index);
     reply->hint_index = raft->verified_index;
     reply->hint_term = raft->nonce;
     reply->barrier = raft->heartbeat_barrier;
@@ -133,7 +133,7 @@ static void collect_send(struct raft *raft, struct raft_progress *progress, stru
                                .commit = raft->commit_index};
     progress->is_send_pending = true;
     progress->send_index = send->index;
-    progress->commit_sent = raft_max(progress->commit_sent, raft->commit_index);
+    progress->commit_sent = max_u64(progress->commit_sent, raft->commit_index);
 }
 
 /* Sends the new commit index at once to a follower that has the whole log, instead of with the next
@@ -148,7 +148,7 @@ static void push_commit(struct raft *raft, struct raft_progress *progress)
     struct raft_message *message = raft_push(raft, RAFT_MESSAGE_HEARTBEAT, progress->node_id);
     message->index = progress->match;
     message->index_term = raft_term_known(raft, progress->match);
-    message->commit = raft_min(raft->commit_index, progress->match);
+    message->commit = min_u64(raft->commit_index, progress->match);
     progress->commit_sent = raft->commit_index;
 }
 
@@ -248,7 +248,7 @@ bool raft_collect(struct raft *raft, struct raft_effects *effects)
 static void give_back_memory(struct raft *raft)
 {
     require(raft->message_count == 0);
-    if (raft->message_capacity > raft_max(MESSAGES_KEPT, 4 * raft->progress_count)) {
+    if (raft->message_capacity > max_u64(MESSAGES_KEPT, 4 * raft->progress_count)) {
         memory_free(raft->messages);
         raft->messages = NULL;
         raft->message_capacity = 0;

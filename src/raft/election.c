@@ -102,8 +102,7 @@ void raft_draw_deadline(struct raft *raft)
     if (raft->now_ticks < raft->short_timeout_until_ticks) {
         ticks = 1 + prng_below(&raft->prng, RAFT_SHORT_TIMEOUT_TICKS);
     }
-    raft->election_deadline_ticks =
-        raft_max(raft->now_ticks + ticks, raft->no_campaign_until_ticks);
+    raft->election_deadline_ticks = max_u64(raft->now_ticks + ticks, raft->no_campaign_until_ticks);
     ensure(raft->election_deadline_ticks > raft->now_ticks);
 }
 
@@ -122,7 +121,7 @@ uint64_t raft_slow_save_ticks(const struct raft *raft)
     uint64_t election_ticks = raft->options.election_ticks;
     return raft->save_ticks < election_ticks
                ? 0
-               : raft_min(raft->save_ticks, SAVE_WAIT_ELECTIONS_MAX * election_ticks);
+               : min_u64(raft->save_ticks, SAVE_WAIT_ELECTIONS_MAX * election_ticks);
 }
 
 /* Draws the time that a candidate gets to win, in ticks.  Slow saves make it longer until a leader
@@ -130,8 +129,8 @@ uint64_t raft_slow_save_ticks(const struct raft *raft)
 static uint64_t draw_campaign_ticks(struct raft *raft)
 {
     uint64_t election_ticks = raft->options.election_ticks;
-    uint64_t save_ticks = raft_min(raft->save_ticks, SAVE_WAIT_ELECTIONS_MAX * election_ticks);
-    uint64_t ticks_min = raft_max(election_ticks / 4 + 1, save_ticks);
+    uint64_t save_ticks = min_u64(raft->save_ticks, SAVE_WAIT_ELECTIONS_MAX * election_ticks);
+    uint64_t ticks_min = max_u64(election_ticks / 4 + 1, save_ticks);
     return ticks_min + prng_below(&raft->prng, ticks_min);
 }
 
@@ -139,7 +138,7 @@ void raft_defer_campaign(struct raft *raft)
 {
     require(raft->role != RAFT_LEADER);
     uint64_t until = raft->now_ticks + draw_campaign_ticks(raft);
-    raft->election_deadline_ticks = raft_max(raft->election_deadline_ticks, until);
+    raft->election_deadline_ticks = max_u64(raft->election_deadline_ticks, until);
 }
 
 /* Gives the node that this one voted for, perhaps itself, time to win: no other candidate gets a
@@ -149,7 +148,7 @@ static void reserve_pre_votes(struct raft *raft)
     require(raft->vote != 0);
     raft->pre_votes_reserved_until_ticks = raft->now_ticks + draw_campaign_ticks(raft);
     raft->election_deadline_ticks =
-        raft_max(raft->election_deadline_ticks, raft->pre_votes_reserved_until_ticks);
+        max_u64(raft->election_deadline_ticks, raft->pre_votes_reserved_until_ticks);
 }
 
 /* Campaigns within a few ticks, because a candidate with a shorter log cannot win. */
@@ -160,8 +159,8 @@ static void campaign_soon(struct raft *raft)
         return;
     }
     uint64_t soon = raft->now_ticks + 1 + prng_below(&raft->prng, RAFT_SHORT_TIMEOUT_TICKS);
-    soon = raft_max(soon, raft->no_campaign_until_ticks);
-    raft->election_deadline_ticks = raft_min(raft->election_deadline_ticks, soon);
+    soon = max_u64(soon, raft->no_campaign_until_ticks);
+    raft->election_deadline_ticks = min_u64(raft->election_deadline_ticks, soon);
 }
 
 static void enter_term(struct raft *raft, uint64_t term, uint32_t vote)

@@ -69,9 +69,9 @@ void raft_lag_answered(struct raft *raft, struct raft_progress *progress,
     }
     uint64_t then_ticks =
         progress->match == raft->last_index ? raft->now_ticks : progress->sampled_ticks;
-    progress->caught_up_ticks = raft_max(progress->caught_up_ticks, then_ticks);
+    progress->caught_up_ticks = max_u64(progress->caught_up_ticks, then_ticks);
     if (progress->nonce == 0) {
-        progress->lag_start_ticks = raft_max(progress->lag_start_ticks, progress->caught_up_ticks);
+        progress->lag_start_ticks = max_u64(progress->lag_start_ticks, progress->caught_up_ticks);
     }
     take_sample(raft, progress);
 }

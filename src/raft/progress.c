@@ -217,18 +217,17 @@ void raft_progress_acked(struct raft *raft, struct raft_progress *progress, uint
     if (index > progress->match) {
         progress->lacks_unreadable = false;
     }
-    progress->match = raft_max(progress->match, index);
+    progress->match = max_u64(progress->match, index);
     if (progress->state == RAFT_SNAPSHOT) {
-        progress->next = raft_max(progress->next, progress->match + 1);
+        progress->next = max_u64(progress->next, progress->match + 1);
         if (progress->match + 1 >= raft->first_index) {
             raft_progress_enter(progress, RAFT_PROBE, progress->match + 1);
         }
         return;
     }
-    uint64_t next = raft_max(progress->next, progress->match + 1);
+    uint64_t next = max_u64(progress->next, progress->match + 1);
     if (progress->state == RAFT_PROBE) {
-        raft_progress_enter(progress, RAFT_REPLICATE,
-                            raft_max(next, progress->loss.probe_last + 1));
+        raft_progress_enter(progress, RAFT_REPLICATE, max_u64(next, progress->loss.probe_last + 1));
     } else {
         progress->next = next;
     }
@@ -273,7 +272,7 @@ void raft_progress_refused(struct raft *raft, struct raft_progress *progress,
     if (next > refused) {
         next = progress->match + 1; /* the hint is invalid */
     }
-    raft_progress_enter(progress, RAFT_PROBE, raft_max(next, progress->match + 1));
+    raft_progress_enter(progress, RAFT_PROBE, max_u64(next, progress->match + 1));
 }
 
 /* ---- Sending ---- */

@@ -102,7 +102,7 @@ void raft_quiesce_end(struct raft *raft)
     ensure(raft->heartbeat_due_ticks == raft->quiesce_end_ticks);
     uint64_t interval = raft->options.heartbeat_ticks;
     uint64_t next_ticks = (raft->now_ticks / interval + 1) * interval;
-    raft->heartbeat_due_ticks = raft_min(raft->heartbeat_due_ticks, next_ticks);
+    raft->heartbeat_due_ticks = min_u64(raft->heartbeat_due_ticks, next_ticks);
     raft->is_quiesced = false;
     raft->is_dirty = true; /* the host has to ask for the new due time */
 }
@@ -150,21 +150,21 @@ static void expect_no_leader(struct raft *raft, uint64_t heard_ticks)
 {
     require(raft->leader != 0);
     raft->is_quiesced = false;
-    raft->leader_contact_ticks = raft_max(raft->leader_contact_ticks, heard_ticks);
+    raft->leader_contact_ticks = max_u64(raft->leader_contact_ticks, heard_ticks);
     uint64_t election_ticks = raft->options.election_ticks;
     uint64_t deadline_ticks = raft->leader_contact_ticks + election_ticks;
     deadline_ticks += prng_below(&raft->prng, election_ticks);
     if (deadline_ticks <= raft->now_ticks) {
         deadline_ticks = raft->now_ticks + 1 + prng_below(&raft->prng, RAFT_SHORT_TIMEOUT_TICKS);
     }
-    raft->election_deadline_ticks = raft_min(raft->election_deadline_ticks, deadline_ticks);
+    raft->election_deadline_ticks = min_u64(raft->election_deadline_ticks, deadline_ticks);
 }
 
 void raft_peer_silent(struct raft *raft, uint32_t node_id, uint64_t heard_ticks, uint64_t now_ticks)
 {
     require(!raft->is_collected);
     require(heard_ticks <= now_ticks);
-    raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
+    raft->now_ticks = max_u64(raft->now_ticks, now_ticks);
     if (raft->role == RAFT_LEADER) {
         struct raft_progress *progress = raft_progress_find(raft, node_id);
         if (progress == NULL) {
@@ -176,7 +176,7 @@ void raft_peer_silent(struct raft *raft, uint32_t node_id, uint64_t heard_ticks,
             raft->heartbeat_due_ticks = raft->now_ticks;
         }
         raft->is_quiesce_offered = false;
-        progress->contact_ticks = raft_min(progress->contact_ticks, heard_ticks);
+        progress->contact_ticks = min_u64(progress->contact_ticks, heard_ticks);
     } else if (raft->leader == node_id && raft->is_quiesced) {
         expect_no_leader(raft, heard_ticks);
     }

@@ -49,7 +49,7 @@ static const char *spans_complaint(const struct raft_state *state)
         state->spans[0].first_index == state->first_index) {
         return "terms fall behind the snapshot";
     }
-    if (state->spans[state->span_count - 1].term > raft_max(state->term, state->prefix_term)) {
+    if (state->spans[state->span_count - 1].term > max_u64(state->term, state->prefix_term)) {
         return "an entry has a later term than the hard state";
     }
     return NULL;
@@ -94,7 +94,7 @@ static void load_state(struct raft *raft, const struct raft_state *state)
     raft->last_index = state->last_index;
     raft->saved_index = state->last_index;
     raft->commit_index = state->commit;
-    raft->earlier_commit = raft_min(state->earlier_commit, state->last_index);
+    raft->earlier_commit = min_u64(state->earlier_commit, state->last_index);
     raft->prefix_term = state->prefix_term;
     raft->verified_index = state->commit;
     raft->membership = state->membership;
@@ -205,8 +205,8 @@ void raft_restored(struct raft *raft, uint64_t index, uint64_t term, uint64_t le
     /* The entries after one that the log has may have been acknowledged. */
     uint64_t our_term = 0;
     require(!raft_term_at(raft, index, &our_term) || our_term != term);
-    raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
-    raft->verified_index = raft_min(raft->verified_index, index);
+    raft->now_ticks = max_u64(raft->now_ticks, now_ticks);
+    raft->verified_index = min_u64(raft->verified_index, index);
     raft_recovery_end(raft);
     raft_terms_reset(raft, index, term);
     raft_writes_cap(raft, index);
@@ -217,7 +217,7 @@ void raft_restored(struct raft *raft, uint64_t index, uint64_t term, uint64_t le
     raft->membership_previous = *membership;
     raft->membership_previous_index = membership_index;
     raft->voteless = 0; /* its bits name the voters of the former membership */
-    raft_become_follower(raft, raft_max(leader_term, raft->term), 0);
+    raft_become_follower(raft, max_u64(leader_term, raft->term), 0);
     raft->verified_index = index;
     if (leader_term == raft->term && leader != 0 && leader != raft->options.node_id) {
         raft_follow(raft, leader);

@@ -18,6 +18,7 @@
 #ifndef RAFT_RAFT_PRIVATE_H
 #define RAFT_RAFT_PRIVATE_H
 
+#include "base/min_max.h"
 #include "base/prng.h"
 #include "raft/raft.h"
 
@@ -259,16 +260,6 @@ struct raft {
     struct raft_recovery *recovery;     /* NULL: none is under way */
     struct raft_comparison *comparison; /* likewise */
 };
-
-static inline uint64_t raft_min(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
-
-static inline uint64_t raft_max(uint64_t left, uint64_t right)
-{
-    return left > right ? left : right;
-}
 
 /* ---- terms.c ---- */
 void raft_terms_load(struct raft *raft, const struct raft_term_span *spans, size_t count);

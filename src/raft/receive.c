@@ -113,7 +113,7 @@ static void dispatch_to_leader(struct raft *raft, const struct raft_message *mes
     }
     bool was_idle = raft_progress_is_idle(raft, progress);
     /* A quiet period has set contact_ticks to its end. */
-    progress->contact_ticks = raft_max(progress->contact_ticks, raft->now_ticks);
+    progress->contact_ticks = max_u64(progress->contact_ticks, raft->now_ticks);
     progress->heard_ticks = raft->now_ticks;
     if (progress->is_disconnected) {
         progress->is_disconnected = false;
@@ -144,7 +144,7 @@ void raft_receive(struct raft *raft, const struct raft_message *message, uint64_
                   struct raft_accepted *accepted)
 {
     require(!raft->is_collected);
-    raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
+    raft->now_ticks = max_u64(raft->now_ticks, now_ticks);
     if (message->kind == RAFT_MESSAGE_APPEND) {
         *accepted = (struct raft_accepted){.first_entry = message->entry_count};
     }

@@ -76,7 +76,7 @@ void raft_set_observers(struct raft *raft, const uint32_t *node_ids, uint32_t co
                         uint64_t now_ticks)
 {
     require(!raft->is_collected);
-    raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
+    raft->now_ticks = max_u64(raft->now_ticks, now_ticks);
     raft->observers = memory_reallocate(raft->observers, count * sizeof node_ids[0]);
     raft->observer_count = 0;
     for (uint32_t i = 0; i < count; i++) {

@@ -116,7 +116,7 @@ enum raft_result raft_recover(struct raft *raft, const uint32_t *lost, uint32_t 
                               uint64_t now_ticks)
 {
     require(!raft->is_collected);
-    raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
+    raft->now_ticks = max_u64(raft->now_ticks, now_ticks);
     enum raft_result result = raft_can_recover(raft, lost, lost_count);
     if (result != RAFT_OK) {
         return result;
@@ -163,7 +163,7 @@ uint64_t raft_recovery_index(const struct raft *raft)
     const struct raft_membership *previous = &raft->membership_previous;
     uint16_t kept = bits_of(previous, raft->membership.voters, raft->membership.voter_count);
     uint32_t removed = count_left(previous, kept);
-    bool lacks_majority = 2 * removed >= raft_max(previous->voter_count, 1);
+    bool lacks_majority = 2 * removed >= max_u64(previous->voter_count, 1);
     bool has_become_alone = raft->membership.voter_count + raft->membership.learner_count == 1 &&
                             raft->membership_previous_index < raft->membership_index;
     return lacks_majority || has_become_alone ? raft->membership_index : 0;

@@ -194,7 +194,7 @@ void raft_heartbeat(struct raft *raft)
         message->quiesce_ticks = quiesce_ticks;
         if (raft_term_at(raft, progress->match, &message->index_term)) {
             message->index = progress->match;
-            message->commit = raft_min(raft->commit_index, progress->match);
+            message->commit = min_u64(raft->commit_index, progress->match);
         }
         if (progress->loss.heartbeat_round <= progress->barrier) {
             progress->loss.heartbeat_round = raft->round;
@@ -203,7 +203,7 @@ void raft_heartbeat(struct raft *raft)
                 progress->state == RAFT_REPLICATE ? progress->next - 1 : 0;
         }
         raft_offer_proof(raft, progress, message);
-        progress->commit_sent = raft_max(progress->commit_sent, message->commit);
+        progress->commit_sent = max_u64(progress->commit_sent, message->commit);
         progress->is_stalled = false;
         raft_progress_shrink(progress);
     }
@@ -245,10 +245,10 @@ static void judge_heartbeat(struct raft_progress *progress, uint64_t durable, ui
     if (durable < progress->loss.heartbeat_match) {
         /* The follower has lost durable entries, because it has a new disk: send them again. */
         progress->match = durable;
-        progress->match_counted = raft_min(progress->match_counted, durable);
+        progress->match_counted = min_u64(progress->match_counted, durable);
         raft_progress_enter(progress, RAFT_PROBE, durable + 1);
     } else if (progress->state == RAFT_REPLICATE && received < progress->loss.heartbeat_sent) {
-        raft_progress_enter(progress, RAFT_PROBE, raft_max(progress->match, received) + 1);
+        raft_progress_enter(progress, RAFT_PROBE, max_u64(progress->match, received) + 1);
     }
     progress->loss.heartbeat_match = 0;
     progress->loss.heartbeat_sent = 0;
@@ -263,7 +263,7 @@ static void judge_probe(struct raft_progress *progress, uint64_t round, uint64_t
         return; /* the probe left after this heartbeat, so its response may still come */
     }
     if (received + 1 >= progress->next) {
-        raft_progress_enter(progress, RAFT_REPLICATE, raft_max(progress->match, received) + 1);
+        raft_progress_enter(progress, RAFT_REPLICATE, max_u64(progress->match, received) + 1);
     } else {
         progress->is_paused = false;
     }
@@ -278,11 +278,11 @@ void raft_receive_heartbeat_reply(struct raft *raft, const struct raft_message *
         message->hint_index > raft->last_index) {
         return;
     }
-    uint64_t received = raft_max(message->hint_index, message->index);
+    uint64_t received = max_u64(message->hint_index, message->index);
     raft_progress_note_nonce(raft, progress, message->hint_term);
-    progress->barrier = raft_max(progress->barrier, message->barrier);
+    progress->barrier = max_u64(progress->barrier, message->barrier);
     if (progress->nonce == 0) {
-        progress->barrier_counted = raft_max(progress->barrier_counted, message->barrier);
+        progress->barrier_counted = max_u64(progress->barrier_counted, message->barrier);
     }
     if (message->barrier >= progress->loss.heartbeat_round) {
         judge_heartbeat(progress, message->index, received);

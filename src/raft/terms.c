@@ -58,7 +58,7 @@ void raft_terms_load(struct raft *raft, const struct raft_term_span *spans, size
         if (ends_before_first || spans[i].first_index > raft->last_index) {
             continue;
         }
-        span_push(raft, raft_max(spans[i].first_index, raft->first_index), spans[i].term);
+        span_push(raft, max_u64(spans[i].first_index, raft->first_index), spans[i].term);
     }
     ensure((raft->span_count == 0) == (raft->last_index < raft->first_index));
 }
@@ -140,7 +140,7 @@ bool raft_terms_find_last(const struct raft *raft, uint64_t index_max, uint64_t 
     for (uint32_t i = raft->span_count; i > 0; i--) {
         const struct raft_term_span *span = &raft->spans[i - 1];
         if (span->term <= term && span->first_index <= index_max) {
-            *index = raft_min(span_end(raft, i - 1), index_max);
+            *index = min_u64(span_end(raft, i - 1), index_max);
             return true;
         }
     }

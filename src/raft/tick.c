@@ -81,7 +81,7 @@ void raft_tick(struct raft *raft, uint64_t now_ticks)
 uint64_t raft_due_ticks(const struct raft *raft)
 {
     if (raft->role != RAFT_LEADER) {
-        return raft_min(raft->election_deadline_ticks, raft_comparison_due_ticks(raft));
+        return min_u64(raft->election_deadline_ticks, raft_comparison_due_ticks(raft));
     }
     return raft->progress_count > 0 ? raft->heartbeat_due_ticks : RAFT_NEVER;
 }
@@ -90,14 +90,14 @@ uint64_t raft_due_ticks(const struct raft *raft)
 
 void raft_peer_disconnected(struct raft *raft, uint32_t node_id, uint64_t now_ticks)
 {
-    raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
+    raft->now_ticks = max_u64(raft->now_ticks, now_ticks);
     if (raft->role == RAFT_LEADER) {
         struct raft_progress *progress = raft_progress_find(raft, node_id);
         if (progress == NULL) {
             return;
         }
         progress->is_disconnected = true;
-        progress->contact_ticks = raft_min(progress->contact_ticks, raft->now_ticks);
+        progress->contact_ticks = min_u64(progress->contact_ticks, raft->now_ticks);
         raft_quiesce_end(raft);
         raft_lag_disconnected(raft, progress);
         if (progress->state != RAFT_SNAPSHOT) {

@@ -53,7 +53,7 @@ static bool has_term_beginning(const struct raft *raft, uint32_t node_id)
 
 enum raft_result raft_transfer_leadership(struct raft *raft, uint32_t node_id, uint64_t now_ticks)
 {
-    raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
+    raft->now_ticks = max_u64(raft->now_ticks, now_ticks);
     if (raft->role != RAFT_LEADER) {
         return RAFT_NOT_LEADER;
     }
@@ -91,7 +91,7 @@ bool raft_is_transferring(const struct raft *raft)
 static bool is_draining(const struct raft *raft)
 {
     uint64_t until_ticks = raft->transfer_deadline_ticks - raft->options.election_ticks / 2;
-    return raft_min(raft->commit_index, raft->saved_index) < raft->last_index &&
+    return min_u64(raft->commit_index, raft->saved_index) < raft->last_index &&
            raft_is_ready_leader(raft) && raft->now_ticks < until_ticks;
 }
 

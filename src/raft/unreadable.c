@@ -70,7 +70,7 @@ static uint64_t matching_index(const struct raft *raft, const struct raft_progre
 {
     ensure(progress->send_index <= raft->last_index);
     bool is_probe_past_damage = progress->send_index + 1 >= raft->term_first_index;
-    return is_probe_past_damage ? progress->match : raft_max(progress->match, progress->send_index);
+    return is_probe_past_damage ? progress->match : max_u64(progress->match, progress->send_index);
 }
 
 /* Returns the voter that lacks unreadable entries and shares the longest part of the leader's log;
@@ -98,7 +98,7 @@ bool raft_step_down_if_unreadable(struct raft *raft)
         raft->unreadable_since_ticks = RAFT_NEVER;
         return false;
     }
-    raft->unreadable_since_ticks = raft_min(raft->unreadable_since_ticks, raft->now_ticks);
+    raft->unreadable_since_ticks = min_u64(raft->unreadable_since_ticks, raft->now_ticks);
     uint64_t ticks_max = (uint64_t)RAFT_UNREADABLE_ELECTIONS * raft->options.election_ticks;
     if (raft->now_ticks - raft->unreadable_since_ticks < ticks_max) {
         return false;

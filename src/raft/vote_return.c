@@ -78,7 +78,7 @@ void raft_return_vote(struct raft *raft, uint64_t now_ticks)
     require(!raft->is_collected);
     require(raft_is_vote_proven(raft));
     ensure(raft->role == RAFT_FOLLOWER || raft->role == RAFT_LEARNER);
-    raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
+    raft->now_ticks = max_u64(raft->now_ticks, now_ticks);
     raft->options.may_vote = true;
     raft->nonce = 0;
     raft->is_vote_ordered = false;
@@ -99,7 +99,7 @@ void raft_receive_proof(struct raft *raft, const struct raft_message *message)
     if (raft_is_vote_proven(raft)) {
         return; /* one proof is enough; the leader repeats it until it hears no nonce */
     }
-    raft->proof_index = raft_max(raft->proof_index, message->hint_index);
+    raft->proof_index = max_u64(raft->proof_index, message->hint_index);
     raft->is_dirty = true; /* the host checks raft_is_vote_proven() */
 }
 

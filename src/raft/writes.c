@@ -47,9 +47,9 @@ void raft_writes_cap(struct raft *raft, uint64_t index)
 {
     require(index >= raft->commit_index);
     for (uint32_t i = 0; i < raft->write_count; i++) {
-        raft->writes[i].saved_index = raft_min(raft->writes[i].saved_index, index);
+        raft->writes[i].saved_index = min_u64(raft->writes[i].saved_index, index);
     }
-    raft->saved_index = raft_min(raft->saved_index, index);
+    raft->saved_index = min_u64(raft->saved_index, index);
 }
 
 bool raft_hard_state_is_saved(const struct raft *raft)
@@ -61,12 +61,12 @@ void raft_saved(struct raft *raft, uint64_t write_id, uint64_t now_ticks)
 {
     require(write_id > raft->saved_write_id);
     require(write_id <= raft->last_write_id);
-    raft->now_ticks = raft_max(raft->now_ticks, now_ticks);
+    raft->now_ticks = max_u64(raft->now_ticks, now_ticks);
     bool was_hard_state_saved = raft_hard_state_is_saved(raft);
     raft->saved_write_id = write_id;
     uint32_t done = 0;
     while (done < raft->write_count && raft->writes[done].id <= write_id) {
-        raft->saved_index = raft_max(raft->saved_index, raft->writes[done].saved_index);
+        raft->saved_index = max_u64(raft->saved_index, raft->writes[done].saved_index);
         done += 1;
     }
     raft->write_count -= done;

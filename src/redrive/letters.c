@@ -50,7 +50,7 @@ static bool is_spent(const struct wire_header *header)
 {
     const struct wire_string name = text_of(header->key);
     const struct wire_string start = {
-        name.data, (int32_t)run_min(name.length, (int32_t)strlen(LETTER_HEADER_PREFIX))};
+        name.data, (int32_t)min_i64(name.length, (int32_t)strlen(LETTER_HEADER_PREFIX))};
     return wire_string_equal(start, LETTER_HEADER_PREFIX) ||
            wire_string_equal(name, DELAY_HEADER_AT) ||
            wire_string_equal(name, DELAY_HEADER_AFTER) ||
@@ -64,7 +64,7 @@ static struct redrive_letter parse_letter(const struct run *run)
         .topic = run->letters->topic,
         .partition = run->letters->index,
         .offset = run->letter_reader.offset,
-        .timestamp_ms = run_max(record->timestamp_ms, -1),
+        .timestamp_ms = max_i64(record->timestamp_ms, -1),
         .job_topic = header_of(record, LETTER_HEADER_TOPIC),
         .job_partition =
             (int32_t)run_parse_number(header_of(record, LETTER_HEADER_PARTITION), INT32_MAX),
@@ -148,7 +148,7 @@ static bool is_same_job(const struct wire_record *letter, struct wire_bytes copi
         return job->timestamp_ms == timestamp_ms;
     }
     return id.length > 0 ? wire_string_equal(id, uuid_format(&target->topic_id, text))
-                         : run_max(job->timestamp_ms, 0) - CLOCK_SKEW_MS <= letter->timestamp_ms;
+                         : max_i64(job->timestamp_ms, 0) - CLOCK_SKEW_MS <= letter->timestamp_ms;
 }
 
 static bool leave_out(struct run *run, const struct redrive_letter *letter, const char *reason)

@@ -85,7 +85,7 @@ bool run_release_parked(struct run *run)
     for (const struct parking *at = list_parkings(run, &queue); at != NULL; at = at->next) {
         int64_t count = run->host->is_over(run->host->context)
                             ? 0
-                            : run_min(at->count, run->order->count_max - result->released);
+                            : min_i64(at->count, run->order->count_max - result->released);
         unknown = at->error != WIRE_ERROR_NONE ? at : unknown;
         result->has_more = result->has_more || count < at->count;
         if (run->order->is_dry_run) {

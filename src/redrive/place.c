@@ -98,7 +98,7 @@ bool run_join(struct run *run)
     for (size_t i = 0; i < sizeof sessions_ms / sizeof sessions_ms[0]; i++) {
         do {
             try_join(run, sessions_ms[i], rebalance_ms);
-            rebalance_ms = (int32_t)run_min(2 * rebalance_ms, REBALANCE_MS_MAX);
+            rebalance_ms = (int32_t)min_i64(2 * rebalance_ms, REBALANCE_MS_MAX);
         } while (has_lost_membership(run) ? run->host->pause(run->host->context, &deadline_ms)
                                           : run_retries(run, &deadline_ms));
         if (run->error != WIRE_ERROR_INVALID_SESSION_TIMEOUT) {
@@ -131,7 +131,7 @@ static struct wire_string take_word(struct wire_string *text)
     while (word.length < text->length && word.data[word.length] != ' ') {
         word.length++;
     }
-    int32_t taken = (int32_t)run_min(word.length + 1, text->length);
+    int32_t taken = (int32_t)min_i64(word.length + 1, text->length);
     *text = (struct wire_string){text->data + taken, text->length - taken};
     return word;
 }
@@ -177,7 +177,7 @@ bool run_load_place(struct run *run)
         }
     } while (run_retries(run, &deadline_ms));
     /* Another run may have seen a later end. */
-    int64_t reach = run_max(run->place.offset, run->place.intent.end_offset);
+    int64_t reach = max_i64(run->place.offset, run->place.intent.end_offset);
     if (!run_check(run, run->group) ||
         (reach > letters->end_offset && !run_list_range(run, letters))) {
         return false;
@@ -187,7 +187,7 @@ bool run_load_place(struct run *run)
         run->place = (struct run_place){.offset = letters->start_offset,
                                         .recent_offset = letters->start_offset};
     }
-    run->place.intent.end_offset = run_min(run->place.intent.end_offset, letters->end_offset);
+    run->place.intent.end_offset = min_i64(run->place.intent.end_offset, letters->end_offset);
     return true;
 }
 
@@ -202,7 +202,7 @@ bool run_commit(struct run *run)
         return true;
     }
     snprintf(text, sizeof text, FORMAT " %lld %lld %lld %lld %lld %lld %lld %s",
-             (long long)place->offset, (long long)run_min(place->recent_offset, place->offset),
+             (long long)place->offset, (long long)min_i64(place->recent_offset, place->offset),
              (long long)intent->end_offset, (long long)intent->producer_id,
              (long long)intent->epoch, (long long)intent->search_offset,
              (long long)intent->partition, uuid_format(&intent->topic_id, id));

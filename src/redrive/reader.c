@@ -63,7 +63,7 @@ static enum wire_error keep_response(struct run *run, struct run_reader *reader,
         return data->error_code;
     }
     while (take_batch(&rest, &batch) && wire_batch_crc_matches(&batch)) {
-        response.first_offset = run_min(response.first_offset, batch.base_offset);
+        response.first_offset = min_i64(response.first_offset, batch.base_offset);
         response.end_offset = run_batch_end(&batch);
         response.batches.length = data->records.length - rest.length;
     }
@@ -98,7 +98,7 @@ static enum run_read fetch(struct run *run, struct run_reader *reader,
     fetch_request_init(&request);
     request.min_bytes = 1;
     request.max_bytes = reader->fetch_bytes;
-    request.max_wait_ms = (int32_t)run_min(WAIT_MS_MAX, run->host->timeout_ms / 2);
+    request.max_wait_ms = (int32_t)min_i64(WAIT_MS_MAX, run->host->timeout_ms / 2);
     request.topics = &topic;
     request.topics_count = 1;
     do {
@@ -107,9 +107,9 @@ static enum run_read fetch(struct run *run, struct run_reader *reader,
             run->error =
                 keep_response(run, reader, partition, offset, response.responses->partitions);
             partition->start_offset =
-                run_max(partition->start_offset,
+                max_i64(partition->start_offset,
                         run->error == WIRE_ERROR_NONE
-                            ? run_min(offset, response.responses->partitions->log_start_offset)
+                            ? min_i64(offset, response.responses->partitions->log_start_offset)
                             : 0);
         }
         if (run->error == WIRE_ERROR_OFFSET_OUT_OF_RANGE) {
@@ -164,7 +164,7 @@ static bool find_kept(struct run_reader *reader, const struct run_partition *par
 enum run_read run_read_batch(struct run *run, struct run_reader *reader,
                              struct run_partition *partition, int64_t offset, int64_t end_offset)
 {
-    while ((offset = run_max(offset, partition->start_offset)) < end_offset) {
+    while ((offset = max_i64(offset, partition->start_offset)) < end_offset) {
         if (find_kept(reader, partition, offset)) {
             return reader->batch.base_offset < end_offset ? RUN_READ_FOUND : RUN_READ_NONE;
         }
@@ -213,7 +213,7 @@ enum run_read run_read_record(struct run *run, struct run_reader *reader,
     while ((read = run_read_batch(run, reader, partition, offset, end_offset)) == RUN_READ_FOUND) {
         read = wire_batch_is_control(&reader->batch)
                    ? RUN_READ_NONE
-                   : read_in_batch(run, reader, run_max(offset, partition->start_offset));
+                   : read_in_batch(run, reader, max_i64(offset, partition->start_offset));
         if (read != RUN_READ_NONE) {
             return read == RUN_READ_FOUND && reader->offset >= end_offset ? RUN_READ_NONE : read;
         }

@@ -11,6 +11,7 @@
 
 #include "base/arena.h"
 #include "base/map.h"
+#include "base/min_max.h"
 #include "base/uuid.h"
 #include "redrive/redrive.h"
 #include "wire/describe_share_group_offsets.h"
@@ -128,16 +129,6 @@ struct run {
 static inline bool run_is_peek(const struct run *run)
 {
     return run->order->is_dry_run && run->host->show != NULL;
-}
-
-static inline int64_t run_min(int64_t left, int64_t right)
-{
-    return left < right ? left : right;
-}
-
-static inline int64_t run_max(int64_t left, int64_t right)
-{
-    return left > right ? left : right;
 }
 
 /* ---- calls.c ---- */

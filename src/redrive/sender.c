@@ -19,7 +19,7 @@
 
 static void move_place(struct run *run, int64_t offset)
 {
-    run->place.offset = run_max(run->place.offset, offset);
+    run->place.offset = max_i64(run->place.offset, offset);
     run->place.intent = (struct run_intent){0};
 }
 
@@ -151,7 +151,7 @@ static struct wire_string produce(struct run *run, struct buf *batch, bool *is_i
             run->error = response.responses->partition_responses->error_code;
             words = response.responses->partition_responses->error_message;
             target->end_offset =
-                run_max(target->end_offset, response.responses->partition_responses->base_offset);
+                max_i64(target->end_offset, response.responses->partition_responses->base_offset);
         }
         *is_in_doubt |= !is_about_records(run->error) &&
                         run->error != WIRE_ERROR_TOPIC_AUTHORIZATION_FAILED &&

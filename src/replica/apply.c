@@ -9,6 +9,7 @@
  * Locality: the turn hook, or the end of a read from file.
  */
 #include "base/assert.h"
+#include "base/min_max.h"
 #include "base/trace.h"
 #include "replica/manager.h"
 #include "replica/membership_codec.h"
@@ -19,11 +20,6 @@
 
 #define APPLY_READ_BYTES (1u << 20)
 #define APPLY_READS_PER_TURN 4
-
-static uint64_t smaller(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
 
 void replica_apply_mark(struct replica_group *group)
 {
@@ -184,7 +180,7 @@ static void store_removal(struct replica_group *group)
 
 static uint64_t apply_limit(const struct replica_group *group)
 {
-    return smaller(raft_commit_index(group->raft), raft_saved_index(group->raft));
+    return min_u64(raft_commit_index(group->raft), raft_saved_index(group->raft));
 }
 
 static bool may_read(const struct replica_group *group)
@@ -258,7 +254,7 @@ void replica_apply_end(struct replica_group *group)
 
 static void tell_committed(struct replica_group *group)
 {
-    uint64_t visible = smaller(apply_limit(group), group->applied_index);
+    uint64_t visible = min_u64(apply_limit(group), group->applied_index);
     ensure(visible <= raft_commit_index(group->raft));
     uint64_t high_watermark = log_offset_after(group->log, visible);
     if (high_watermark > group->high_watermark) {

@@ -14,6 +14,7 @@
 #include "base/array.h"
 #include "base/crc32c.h"
 #include "base/memory.h"
+#include "base/path.h"
 #include "log/bytes.h"
 #include "replica/group_directory.h"
 #include "replica/peer.h"
@@ -31,12 +32,6 @@
 #define IN_DOUBT 0x80000000u
 #define FILE_BYTES_MIN ((size_t)2 * COMMIT_CHECKPOINT_PAGE_BYTES)
 #define FILE_BYTES_MAX (1u << 30)
-
-static char *path_of(char path[REPLICA_PATH_SIZE], const char *directory, const char *name)
-{
-    snprintf(path, REPLICA_PATH_SIZE, "%s/%s", directory, name);
-    return path;
-}
 
 /* ---- Bytes ---- */
 
@@ -116,16 +111,19 @@ uint64_t commit_checkpoint_page_position(uint32_t shard, uint32_t shard_count, u
 
 int commit_checkpoint_read(const char *directory, struct buf **content)
 {
-    char path[REPLICA_PATH_SIZE];
-    int result =
-        io_path_read(path_of(path, directory, COMMIT_CHECKPOINT_NAME), FILE_BYTES_MAX, content);
+    char path[PATH_BYTES_MAX];
+    int result = path_join(path, directory, COMMIT_CHECKPOINT_NAME)
+                     ? io_path_read(path, FILE_BYTES_MAX, content)
+                     : -ENAMETOOLONG;
     return result == -EFBIG ? -EBADMSG : result;
 }
 
 int commit_checkpoint_open(const char *directory, struct io_file **file)
 {
-    char path[REPLICA_PATH_SIZE];
-    return io_file_open(file, path_of(path, directory, COMMIT_CHECKPOINT_NAME), IO_OPEN_WRITE);
+    char path[PATH_BYTES_MAX];
+    return path_join(path, directory, COMMIT_CHECKPOINT_NAME)
+               ? io_file_open(file, path, IO_OPEN_WRITE)
+               : -ENAMETOOLONG;
 }
 
 int commit_checkpoint_read_owner(const char *directory, struct commit_checkpoint_owner *owner,
@@ -189,8 +187,9 @@ static int compare_entries(const void *left, const void *right)
 /* Adds the replicas in `groups`, and puts all entries in doubt. */
 static int doubt(struct entries *entries, const char *directory)
 {
-    char path[REPLICA_PATH_SIZE];
-    int result = io_directory_list(path_of(path, directory, "groups"), add_named, entries);
+    char path[PATH_BYTES_MAX];
+    int result = path_join(path, directory, "groups") ? io_directory_list(path, add_named, entries)
+                                                      : -ENAMETOOLONG;
     if (entries->count > 0) {
         /* A controller group that was founded anew would give the ids of these groups again. */
         add(entries,
@@ -222,7 +221,7 @@ static uint64_t next_position(uint64_t raft_group_id, uint32_t *counts, uint32_t
 static int replace(const char *directory, const uint8_t *first_page, const struct entries *entries,
                    uint32_t shard_count)
 {
-    char path[REPLICA_PATH_SIZE];
+    char path[PATH_BYTES_MAX];
     uint32_t counts[SHARDS_MAX] = {0};
     size_t length = FILE_BYTES_MIN;
     for (size_t i = 0; i < entries->count; i++) {
@@ -238,7 +237,9 @@ static int replace(const char *directory, const uint8_t *first_page, const struc
         commit_checkpoint_entry_encode(
             entry, bytes + next_position(entry->raft_group_id, counts, shard_count));
     }
-    int result = io_path_replace(path_of(path, directory, COMMIT_CHECKPOINT_NAME), bytes, length);
+    int result = path_join(path, directory, COMMIT_CHECKPOINT_NAME)
+                     ? io_path_replace(path, bytes, length)
+                     : -ENAMETOOLONG;
     memory_free(bytes);
     return result;
 }

@@ -20,6 +20,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "replica/manager.h"
 
 #define MANY_PEERS 8
@@ -32,11 +33,6 @@ struct shard_watch {
 static uint64_t ticks_of(uint32_t ms)
 {
     return ms * 1000000ull / REPLICA_TICK_NS;
-}
-
-static uint64_t earlier(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
 }
 
 /* ---- Hearing ---- */
@@ -94,7 +90,7 @@ static void look_at_peer(struct replica_manager *manager, struct replica_peer *p
         if (watch->is_on && due_ticks <= until_ticks) {
             miss(manager, peer, watch);
         } else if (watch->is_on) {
-            manager->silence_due_ticks = earlier(manager->silence_due_ticks, due_ticks);
+            manager->silence_due_ticks = min_u64(manager->silence_due_ticks, due_ticks);
         }
     }
 }
@@ -113,7 +109,7 @@ void replica_heartbeats_heard(struct replica_manager *manager,
     }
     struct shard_watch *watch = &peer->watches[head->shard / peer->shard_stride];
     *watch = (struct shard_watch){.heard_ticks = replica_now_ticks(manager), .is_on = true};
-    manager->silence_due_ticks = earlier(
+    manager->silence_due_ticks = min_u64(
         manager->silence_due_ticks, watch->heard_ticks + ticks_of(manager->options.election_ms));
 }
 
@@ -172,6 +168,6 @@ void replica_heartbeats_send(struct replica_manager *manager)
 uint64_t replica_heartbeats_due_ticks(const struct replica_manager *manager)
 {
     return has_listeners(manager)
-               ? earlier(manager->heartbeat_due_ticks, manager->silence_due_ticks)
+               ? min_u64(manager->heartbeat_due_ticks, manager->silence_due_ticks)
                : manager->silence_due_ticks;
 }

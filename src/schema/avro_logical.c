@@ -3,6 +3,7 @@
  * avro_logical.c -- reads and shows Avro's decimals, dates, times and UUIDs as people write them.
  * Nothing is rounded.  An invalid logical type counts as none, as the specification demands.
  */
+#include "base/time_units.h"
 #include "schema/avro.h"
 
 #include "base/uuid.h"
@@ -14,7 +15,6 @@
 #include <string.h>
 
 #define DIGITS_MAX 300 /* a longer decimal stays bytes; parsers of JSON end at 10^308 */
-#define DAY_SECONDS 86400
 #define MEAN_MONTH_SECONDS 2629746
 #define DAYS_TO_1970 865565 /* from March of the year -400 */
 #define YEAR_0_SECONDS (-62167219200LL)
@@ -225,7 +225,7 @@ static int64_t units_per_second(const struct avro_logical *logical)
 static bool is_in_range(const struct avro_logical *logical, int64_t number)
 {
     return logical->meaning != AVRO_TIME ||
-           (number >= 0 && number < DAY_SECONDS * units_per_second(logical));
+           (number >= 0 && number < SECONDS_PER_DAY * units_per_second(logical));
 }
 
 static int two_digits(const char *text)
@@ -251,7 +251,7 @@ static bool take_date(const char **text, int64_t *seconds)
     int of_year = two_digits(date + 5) - 1;
     int month = (two_digits(date) * 100 + two_digits(date + 2)) * 12 + of_year;
     int64_t day = days_before(month) + two_digits(date + 8) - 1;
-    *seconds = day * DAY_SECONDS;
+    *seconds = day * SECONDS_PER_DAY;
     return of_year >= 0 && of_year < 12 && day >= days_before(month) &&
            day < days_before(month + 1);
 }
@@ -298,7 +298,7 @@ static bool read_time(const struct avro_logical *logical, const char *text, int6
         return false;
     }
     if (logical->meaning == AVRO_DATE) {
-        *number = seconds / DAY_SECONDS;
+        *number = seconds / SECONDS_PER_DAY;
         return *text == '\0';
     }
     if (!(logical->meaning == AVRO_TIME || take_shape(&text, "T") || take_shape(&text, " ")) ||
@@ -334,14 +334,14 @@ bool avro_show_time(const struct avro_logical *logical, int64_t number,
                     struct schema_output *output)
 {
     int64_t units = units_per_second(logical);
-    int64_t seconds = logical->meaning == AVRO_DATE ? (int64_t)(int32_t)number * DAY_SECONDS
+    int64_t seconds = logical->meaning == AVRO_DATE ? (int64_t)(int32_t)number * SECONDS_PER_DAY
                                                     : number / units - (number % units < 0);
     if (!is_in_range(logical, number) || seconds < YEAR_0_SECONDS ||
         seconds >= YEAR_10000_SECONDS) {
         return false;
     }
-    int clock = (int)((seconds - YEAR_0_SECONDS) % DAY_SECONDS);
-    int64_t day = (seconds - clock) / DAY_SECONDS;
+    int clock = (int)((seconds - YEAR_0_SECONDS) % SECONDS_PER_DAY);
+    int64_t day = (seconds - clock) / SECONDS_PER_DAY;
     int month = (int)((seconds - YEAR_0_SECONDS) / MEAN_MONTH_SECONDS) + 1;
     while (days_before(month) > day) {
         month--;

@@ -7,11 +7,7 @@
 #include "share/hold.h"
 
 #include "base/assert.h"
-
-static int64_t larger(int64_t left, int64_t right)
-{
-    return left > right ? left : right;
-}
+#include "base/min_max.h"
 
 int64_t share_hold_grace_left_ms(const struct share_hold *hold,
                                  const struct share_hold_facts *facts)
@@ -19,7 +15,7 @@ int64_t share_hold_grace_left_ms(const struct share_hold *hold,
     if (facts->start_offset >= hold->overdue_offset) {
         return -1;
     }
-    return larger(facts->grace_ms - larger(facts->now_ms - hold->since_ms, 0), 0);
+    return max_i64(facts->grace_ms - max_i64(facts->now_ms - hold->since_ms, 0), 0);
 }
 
 bool share_hold_review(struct share_hold *hold, const struct share_hold_facts *facts)
@@ -28,7 +24,7 @@ bool share_hold_review(struct share_hold *hold, const struct share_hold_facts *f
         return false;
     }
     struct share_hold next = *hold;
-    int64_t needed_offset = larger(hold->offset, facts->start_offset);
+    int64_t needed_offset = max_i64(hold->offset, facts->start_offset);
     /* A raised retention.ms makes records young again. */
     int64_t overdue_offset =
         hold->overdue_offset < facts->expired_offset ? hold->overdue_offset : facts->expired_offset;
@@ -45,7 +41,7 @@ bool share_hold_review(struct share_hold *hold, const struct share_hold_facts *f
     if (hold->offset < facts->expired_offset) {
         next.offset = needed_offset;
     } else if (hold->offset > facts->start_offset) { /* takes up the records that are young again */
-        next.offset = larger(facts->start_offset, facts->expired_offset);
+        next.offset = max_i64(facts->start_offset, facts->expired_offset);
     }
     bool has_changed = next.offset != hold->offset || next.overdue_offset != hold->overdue_offset ||
                        next.is_used != hold->is_used;
@@ -59,7 +55,7 @@ struct share_hold share_hold_begin(const struct share_hold *before, int32_t stat
     bool has_overdue = before != NULL && before->offset < facts->expired_offset;
     struct share_hold hold =
         has_overdue ? *before : (struct share_hold){.offset = facts->expired_offset};
-    hold.offset = larger(hold.offset, facts->start_offset);
+    hold.offset = max_i64(hold.offset, facts->start_offset);
     hold.state_epoch = state_epoch;
     if (has_overdue) { /* resets in quick succession could evade the reviews of retention */
         (void)share_hold_review(&hold, facts);

@@ -48,7 +48,7 @@ void window_append(struct share_window *window, const struct share_range *range)
     if (next->state != SHARE_ACQUIRED && next->due_ms <= window->now_ms) {
         next->due_ms = 0;
     }
-    window->due_ms = next->due_ms != 0 ? lower(window->due_ms, next->due_ms) : window->due_ms;
+    window->due_ms = next->due_ms != 0 ? min_i64(window->due_ms, next->due_ms) : window->due_ms;
     add_counts(&window->counts, next);
     if (ranges->count > 0 && continues(next - 1, next)) {
         next[-1].end_offset = next->end_offset;
@@ -77,9 +77,9 @@ void window_rewrite(struct share_window *window, struct share_span span, range_c
             struct share_range piece = rest;
             bool is_kept = true;
             if (piece.first_offset < span.first_offset) {
-                piece.end_offset = lower(piece.end_offset, span.first_offset);
+                piece.end_offset = min_i64(piece.end_offset, span.first_offset);
             } else if (piece.first_offset < span.end_offset) {
-                piece.end_offset = lower(piece.end_offset, span.end_offset);
+                piece.end_offset = min_i64(piece.end_offset, span.end_offset);
                 is_kept = change(window, &piece, context);
             }
             ensure(length_of(&piece) > 0);
@@ -95,7 +95,7 @@ void window_rewrite(struct share_window *window, struct share_span span, range_c
 /* Returns false, for a range_change. */
 static bool finish(struct share_window *window, int64_t count, enum share_outcome outcome)
 {
-    window->outcomes.of[outcome] += lower(count, INT64_MAX - window->outcomes.of[outcome]);
+    window->outcomes.of[outcome] += min_i64(count, INT64_MAX - window->outcomes.of[outcome]);
     window->totals.outcomes.of[outcome] += count;
     window->version++;
     return false;
@@ -108,10 +108,10 @@ int64_t window_backoff_ms(const struct share_rules *rules, int16_t delivery_coun
     if (delivery_count == 0) {
         return 0;
     }
-    int64_t doubled_ms = (int64_t)rules->backoff_ms << lower(delivery_count - 1, 31);
+    int64_t doubled_ms = (int64_t)rules->backoff_ms << min_i64(delivery_count - 1, 31);
     int32_t max_ms =
         rules->backoff_max_ms > rules->backoff_ms ? rules->backoff_max_ms : rules->backoff_ms;
-    return lower(doubled_ms, max_ms);
+    return min_i64(doubled_ms, max_ms);
 }
 
 static int64_t backoff_end_ms(const struct share_window *window, int16_t delivery_count)
@@ -153,7 +153,7 @@ static bool expire(struct share_window *window, struct share_range *range, void 
 {
     (void)context;
     if (range->state == SHARE_AVAILABLE) { /* the back-off may have been lowered */
-        range->due_ms = lower(range->due_ms, backoff_end_ms(window, range->delivery_count));
+        range->due_ms = min_i64(range->due_ms, backoff_end_ms(window, range->delivery_count));
     }
     if (range->state != SHARE_ACQUIRED || range->due_ms > window->now_ms) {
         return true;
@@ -275,14 +275,15 @@ void share_window_truncate(struct share_window *window, int64_t end_offset)
 
 int64_t share_window_start_offset(const struct share_window *window)
 {
-    return lower(window->ranges.count > 0 ? window->ranges.at[0].first_offset : window->end_offset,
-                 share_deferred_lowest_offset(&window->deferred, true));
+    return min_i64(window->ranges.count > 0 ? window->ranges.at[0].first_offset
+                                            : window->end_offset,
+                   share_deferred_lowest_offset(&window->deferred, true));
 }
 
 int64_t share_window_lag(const struct share_window *window, int64_t high_watermark)
 {
     return window->counts.unfinished + window->deferred.count +
-           (high_watermark - lower(high_watermark, window->end_offset));
+           (high_watermark - min_i64(high_watermark, window->end_offset));
 }
 
 /* ---- Acquiring ---- */
@@ -313,7 +314,7 @@ static int64_t isolated_length(const struct share_window *window, const struct s
     if (attempts < threshold) {
         return 0;
     }
-    int64_t length = length_of(range) >> lower(attempts - threshold + 1, 31);
+    int64_t length = length_of(range) >> min_i64(attempts - threshold + 1, 31);
     return attempts + 1 >= limit || length == 0 ? 1 : length;
 }
 
@@ -321,9 +322,10 @@ int64_t share_window_room(const struct share_window *window)
 {
     const struct share_rules *rules = &window->rules;
     int64_t exempt =
-        (rules->stores_locks ? lower(window->counts.archiving, SHARE_LETTERS_MAX) : 0) +
+        (rules->stores_locks ? min_i64(window->counts.archiving, SHARE_LETTERS_MAX) : 0) +
         (rules->orders_keys ? window->counts.backing_off : 0);
-    return lower(rules->unfinished_max + exempt, SHARE_UNFINISHED_MAX) - window->counts.unfinished;
+    return min_i64(rules->unfinished_max + exempt, SHARE_UNFINISHED_MAX) -
+           window->counts.unfinished;
 }
 
 /* With the order of keys, records enter the window by share_window_set_keys() alone. */
@@ -331,7 +333,7 @@ static struct share_range fresh_range(const struct share_window *window, int64_t
 {
     struct share_range fresh = {.first_offset = window->end_offset, .end_offset = end_offset};
     if (window->rules.orders_keys) {
-        fresh.end_offset = lower(end_offset, window->order.empty_end_offset);
+        fresh.end_offset = min_i64(end_offset, window->order.empty_end_offset);
         fresh.key = SHARE_KEY_NO_RECORD;
         fresh.is_next = true;
     }
@@ -360,16 +362,16 @@ struct share_span share_window_offer(const struct share_window *window, uint64_t
         }
         struct share_range range = *next;
         int64_t isolated = isolated_length(window, &range);
-        range.end_offset = lower(range.end_offset, visible_end);
-        int64_t length = lower(length_of(&range), records_max);
-        length = is_fresh ? lower(length, share_window_room(window)) : length;
+        range.end_offset = min_i64(range.end_offset, visible_end);
+        int64_t length = min_i64(length_of(&range), records_max);
+        length = is_fresh ? min_i64(length, share_window_room(window)) : length;
         bool is_first = span.end_offset == 0;
         if (length <= 0 ||
             (!is_first && (isolated > 0 || range.first_offset - span.end_offset > gap_max))) {
             break;
         }
         span.first_offset = is_first ? range.first_offset : span.first_offset;
-        span.end_offset = range.first_offset + (isolated > 0 ? lower(isolated, length) : length);
+        span.end_offset = range.first_offset + (isolated > 0 ? min_i64(isolated, length) : length);
         records_max = isolated > 0 ? 0 : records_max - length;
     }
     return span;
@@ -403,7 +405,7 @@ static void lock(struct share_window *window, struct share_claim *claim, struct 
     claim->records_left -= length_of(range);
     window->version += window->rules.stores_locks;
     window->was_isolated = claim->is_closed;
-    range->delivery_count = (int16_t)lower(failed_attempts(range) + 1, INT16_MAX);
+    range->delivery_count = (int16_t)min_i64(failed_attempts(range) + 1, INT16_MAX);
     range->state = SHARE_ACQUIRED;
     range->member = claim->holder.member;
     range->owner = claim->holder.owner;
@@ -534,7 +536,7 @@ static bool holds_all(const struct share_window *window, struct share_holder hol
 /* Shortens the range to its first records that have the same type, and returns this type. */
 static int8_t first_type(const struct share_acknowledgement *at, struct share_range *range)
 {
-    range->end_offset = lower(range->end_offset, at->last_offset + 1);
+    range->end_offset = min_i64(range->end_offset, at->last_offset + 1);
     if (at->type_count == 1) {
         return at->types[0];
     }
@@ -555,7 +557,7 @@ static bool acknowledge(struct share_window *window, struct share_range *range, 
         ++*cursor;
     }
     if (range->first_offset < (*cursor)->first_offset) {
-        range->end_offset = lower(range->end_offset, (*cursor)->first_offset);
+        range->end_offset = min_i64(range->end_offset, (*cursor)->first_offset);
         return true;
     }
     switch (first_type(*cursor, range)) {
@@ -624,7 +626,7 @@ static bool archive(struct share_window *window, struct share_range *range, void
         ++*cursor;
     }
     if (range->first_offset < (*cursor)->offset) {
-        range->end_offset = lower(range->end_offset, (*cursor)->offset);
+        range->end_offset = min_i64(range->end_offset, (*cursor)->offset);
         return true;
     }
     ensure(needs_letter(window, range));

@@ -169,7 +169,8 @@ static void read_ranges(struct share_window *window, struct wire_cursor *cursor)
         int64_t offset =
             window->end_offset + read_between(cursor, 0, INT64_MAX - window->end_offset);
         length = read_between(
-            cursor, 0, lower(INT64_MAX - offset, SHARE_UNFINISHED_MAX - window->counts.unfinished));
+            cursor, 0,
+            min_i64(INT64_MAX - offset, SHARE_UNFINISHED_MAX - window->counts.unfinished));
         struct share_range range = {.first_offset = offset, .end_offset = offset + length};
         if (length > 0) {
             read_kind(cursor, &range);

@@ -38,7 +38,7 @@ int64_t share_window_next_ms(const struct share_window *window)
     int64_t next_ms = window->due_ms;
     for (uint32_t i = 0; i < window->deferred.list_count; i++) {
         int64_t due_ms = due_ms_of(window, &window->deferred.lists[i]);
-        next_ms = due_ms > window->now_ms ? lower(next_ms, due_ms) : next_ms;
+        next_ms = due_ms > window->now_ms ? min_i64(next_ms, due_ms) : next_ms;
     }
     return next_ms;
 }
@@ -58,7 +58,7 @@ static bool defer(struct share_window *window, struct share_range *range, void *
                                     !window->rules.orders_keys;
     if (!waits) {
         count = is_archiving && range->version > window->saved_version
-                    ? lower(count, *excess_letters)
+                    ? min_i64(count, *excess_letters)
                     : 0;
     }
     const struct share_deferred_kind kind = {range->delivery_count, is_archiving,
@@ -141,12 +141,12 @@ static bool recall(struct share_window *window)
     const struct share_counts *counts = &window->counts;
     int64_t room = SHARE_UNFINISHED_MAX - counts->unfinished;
     /* New records need room for their turn. */
-    int64_t due_max = lower(RETRIES_MAX, (window->rules.unfinished_max + 1) / 2);
+    int64_t due_max = min_i64(RETRIES_MAX, (window->rules.unfinished_max + 1) / 2);
     int64_t due = counts->unfinished - counts->acquired - counts->archiving - counts->backing_off;
-    int64_t retries = lower(due_max, window->rules.unfinished_max - counts->acquired) - due;
-    int64_t count = take_due(window, false,
-                             lower(room, window->rules.orders_keys ? RETRIES_MAX : retries), taken);
-    count += take_due(window, true, lower(room - count, SHARE_LETTERS_MAX - counts->archiving),
+    int64_t retries = min_i64(due_max, window->rules.unfinished_max - counts->acquired) - due;
+    int64_t count = take_due(
+        window, false, min_i64(room, window->rules.orders_keys ? RETRIES_MAX : retries), taken);
+    count += take_due(window, true, min_i64(room - count, SHARE_LETTERS_MAX - counts->archiving),
                       taken + count);
     if (count == 0) {
         return false;

@@ -124,7 +124,7 @@ void share_window_set_keys(struct share_window *window, struct share_span span,
                            const struct share_record_key *keys, uint32_t count, bool is_whole)
 {
     struct key_cursor cursor = {keys, count, 0, is_whole ? SHARE_KEY_NO_RECORD : SHARE_KEY_NONE};
-    int64_t record_offset = lower(seek(&cursor, span.first_offset), span.end_offset);
+    int64_t record_offset = min_i64(seek(&cursor, span.first_offset), span.end_offset);
     if (is_whole && span.first_offset == window->end_offset &&
         record_offset > span.first_offset + READY_MIN) {
         window->order.empty_end_offset = record_offset; /* a fetch skips these at once */
@@ -133,7 +133,7 @@ void share_window_set_keys(struct share_window *window, struct share_span span,
     if (span.first_offset == window->end_offset) {
         struct share_range fresh = {.first_offset = span.first_offset,
                                     .end_offset = span.end_offset};
-        shorten(&fresh, lower(READY_MIN, share_window_room(window)));
+        shorten(&fresh, min_i64(READY_MIN, share_window_room(window)));
         window_append(window, &fresh);
         window->end_offset = fresh.end_offset;
     }

@@ -24,8 +24,8 @@ int64_t share_window_first_unparked(const struct share_window *window)
            ranges->at[place].state == SHARE_ARCHIVING) {
         place++;
     }
-    return lower(place < ranges->count ? ranges->at[place].first_offset : window->end_offset,
-                 share_deferred_lowest_offset(&window->deferred, !window_parks(window)));
+    return min_i64(place < ranges->count ? ranges->at[place].first_offset : window->end_offset,
+                   share_deferred_lowest_offset(&window->deferred, !window_parks(window)));
 }
 
 static bool unpark_range(struct share_window *window, struct share_range *range, void *context)
@@ -67,7 +67,7 @@ static void unpark_deferred(struct share_window *window, int64_t count)
 
 int64_t share_window_unpark(struct share_window *window, int64_t count_max)
 {
-    int64_t count = lower(count_max, share_window_parked(window));
+    int64_t count = min_i64(count_max, share_window_parked(window));
     if (count <= 0) {
         return 0;
     }

@@ -9,17 +9,13 @@
 #ifndef SHARE_WINDOW_PASS_H
 #define SHARE_WINDOW_PASS_H
 
+#include "base/min_max.h"
 #include "share/window.h"
 
 #include <stdlib.h>
 
 #define WINDOW_EVERYTHING ((struct share_span){0, INT64_MAX})
 #define WINDOW_POSTPONED_MS 1000
-
-static inline int64_t lower(int64_t left, int64_t right)
-{
-    return left < right ? left : right;
-}
 
 static inline int64_t length_of(const struct share_range *range)
 {
@@ -28,7 +24,7 @@ static inline int64_t length_of(const struct share_range *range)
 
 static inline void shorten(struct share_range *range, int64_t length)
 {
-    range->end_offset = range->first_offset + lower(length, length_of(range));
+    range->end_offset = range->first_offset + min_i64(length, length_of(range));
 }
 
 static inline int window_compare_offsets(const void *left, const void *right)

@@ -5,29 +5,20 @@
  *
  * Locality: the shard of the partition.
  */
+#include "base/min_max.h"
 #include "txn/txn_private.h"
 
 #define SEARCH_PAUSE_MIN_MS 100
 #define EXPIRY_PAUSE_MAX_MS 600000
 
-static int64_t smaller(int64_t left, int64_t right)
-{
-    return left < right ? left : right;
-}
-
-static int64_t larger(int64_t left, int64_t right)
-{
-    return left > right ? left : right;
-}
-
 /* The wall clock counts only here, for the time under earlier coordinators. */
 void txn_watch_timeout(struct txn_table *table, struct txn_entry *entry)
 {
-    int64_t age_ms = larger(table->time.wall_ms - entry->state.transaction_start_timestamp_ms, 0);
+    int64_t age_ms = max_i64(table->time.wall_ms - entry->state.transaction_start_timestamp_ms, 0);
     entry->deadline_ms =
-        table->time.now_ms + larger(entry->state.transaction_timeout_ms - age_ms, 0);
+        table->time.now_ms + max_i64(entry->state.transaction_timeout_ms - age_ms, 0);
     list_append(&table->open, &entry->phase_node);
-    table->timeouts_ms = smaller(table->timeouts_ms, entry->deadline_ms);
+    table->timeouts_ms = min_i64(table->timeouts_ms, entry->deadline_ms);
 }
 
 static void abort_overdue(struct txn_table *table)
@@ -40,17 +31,17 @@ static void abort_overdue(struct txn_table *table)
             table->host.timed_out(table->host.owner, entry->summary.id, &entry->state);
             txn_fence(table, entry, true);
         } else {
-            next_ms = smaller(next_ms, entry->deadline_ms);
+            next_ms = min_i64(next_ms, entry->deadline_ms);
         }
     }
-    table->timeouts_ms = larger(next_ms, table->time.now_ms + SEARCH_PAUSE_MIN_MS);
+    table->timeouts_ms = max_i64(next_ms, table->time.now_ms + SEARCH_PAUSE_MIN_MS);
 }
 
 void txn_watch_expiry(struct txn_table *table)
 {
     if (table->expiry_ms == INT64_MAX && table->counts.ids > 0) {
-        int64_t pause_ms = smaller(table->limits.id_expiration_ms / 4, EXPIRY_PAUSE_MAX_MS);
-        table->expiry_ms = table->time.now_ms + larger(pause_ms, SEARCH_PAUSE_MIN_MS);
+        int64_t pause_ms = min_i64(table->limits.id_expiration_ms / 4, EXPIRY_PAUSE_MAX_MS);
+        table->expiry_ms = table->time.now_ms + max_i64(pause_ms, SEARCH_PAUSE_MIN_MS);
     }
 }
 
@@ -94,11 +85,11 @@ int64_t txn_table_due_ms(const struct txn_table *table)
         return INT64_MAX;
     }
     int64_t due_ms = list_is_empty(&table->changed) ? INT64_MAX : table->append_ms;
-    due_ms = smaller(due_ms, first_deadline_ms(&table->held));
-    due_ms = smaller(due_ms, first_deadline_ms(&table->unwritten));
-    due_ms = smaller(due_ms, first_deadline_ms(&table->responding));
-    due_ms = smaller(due_ms, txn_hold_due_ms(table));
-    return smaller(due_ms, smaller(table->timeouts_ms, table->expiry_ms));
+    due_ms = min_i64(due_ms, first_deadline_ms(&table->held));
+    due_ms = min_i64(due_ms, first_deadline_ms(&table->unwritten));
+    due_ms = min_i64(due_ms, first_deadline_ms(&table->responding));
+    due_ms = min_i64(due_ms, txn_hold_due_ms(table));
+    return min_i64(due_ms, min_i64(table->timeouts_ms, table->expiry_ms));
 }
 
 void txn_table_tick(struct txn_table *table)

@@ -6,6 +6,7 @@
 
 #include "archive/claim.h"
 #include "base/text.h"
+#include "base/time_units.h"
 #include "broker/config/memory_budget.h"
 
 #include <inttypes.h>
@@ -21,7 +22,6 @@
 #define SLOW_FLUSH_MS 500
 #define SLOW_LINK_MS 250
 #define NAMED_MAX 10
-#define MS_PER_HOUR 3600000
 
 enum problem {
     NO_CONTROLLER,

@@ -4,6 +4,7 @@
  */
 #include "admin/view/view_backlog.h"
 
+#include "base/min_max.h"
 #include "delay/obstacle.h"
 
 #include <stdlib.h>
@@ -21,11 +22,6 @@ struct view_share {
      * that no counter falls under the next leader. */
     struct share_outcomes outcomes;
 };
-
-static int64_t larger(int64_t left, int64_t right)
-{
-    return left > right ? left : right;
-}
 
 static const struct view_partition *partition_of(const struct cluster_view *view,
                                                  int64_t raft_group_id)
@@ -114,7 +110,7 @@ static void take_share(struct view_share *share, const struct survey_broker_resp
     share->finished = finished;
     share->reported = row;
     for (int32_t i = 0; i < SHARE_OUTCOMES && i < row->outcomes_count; i++) {
-        share->outcomes.of[i] = larger(share->outcomes.of[i], row->outcomes[i]);
+        share->outcomes.of[i] = max_i64(share->outcomes.of[i], row->outcomes[i]);
     }
 }
 
@@ -165,7 +161,7 @@ static void add_share(struct view_backlog *backlog, const struct view_share *sha
         add_known(&backlog->outcomes.of[i], share->outcomes.of[i]);
     }
     if (row->oldest_ms >= 0) {
-        backlog->age_ms = larger(backlog->age_ms, larger(now_ms - row->oldest_ms, 0));
+        backlog->age_ms = max_i64(backlog->age_ms, max_i64(now_ms - row->oldest_ms, 0));
     }
     if (row->obstacle != SHARE_OBSTACLE_NONE) {
         backlog->obstacle = share_obstacle_text(row->obstacle);

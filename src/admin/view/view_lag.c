@@ -5,6 +5,7 @@
 #include "admin/view/view_lag.h"
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/route/scatter.h"
 #include "wire/measure_lag.h"
 
@@ -21,15 +22,10 @@ static int compare_numbers(int64_t left, int64_t right)
     return (left > right) - (left < right);
 }
 
-static int64_t larger(int64_t left, int64_t right)
-{
-    return left > right ? left : right;
-}
-
 /* Retention may have deleted the record at the committed offset. */
 static int64_t next_unread(const struct view_position *position)
 {
-    return larger(position->reported->offset, position->start_offset);
+    return max_i64(position->reported->offset, position->start_offset);
 }
 
 /* ---- Questions ---- */
@@ -204,7 +200,7 @@ static int64_t age_of(const struct view_position *position, int64_t now_ms)
     if (look->time_ms == 0 || look->record_ms < 0) {
         return UNKNOWN;
     }
-    return larger((has_current_look(position) ? now_ms : look->time_ms) - look->record_ms, 0);
+    return max_i64((has_current_look(position) ? now_ms : look->time_ms) - look->record_ms, 0);
 }
 
 /* A position behind the last stable offset belongs to a consumer that waits for no transaction. */
@@ -237,7 +233,7 @@ static void measure(struct view_position *position, int64_t now_ms)
         lag->held_partitions = is_held_back(position);
         if (lag->age_ms >= LAG_STILL_MS && !lag->has_moved) {
             lag->still_partitions = 1;
-            lag->still_ms = larger(lag->moved_ms, now_ms - lag->age_ms);
+            lag->still_ms = max_i64(lag->moved_ms, now_ms - lag->age_ms);
         }
     }
 }
@@ -246,9 +242,9 @@ void lag_add(struct lag *sum, const struct lag *part)
 {
     add_known(&sum->records, part->records);
     add_known(&sum->uncommitted_records, part->uncommitted_records);
-    sum->age_ms = larger(sum->age_ms, part->records > 0 ? part->age_ms : UNKNOWN);
-    sum->committed_ms = larger(sum->committed_ms, part->committed_ms);
-    sum->moved_ms = larger(sum->moved_ms, part->moved_ms);
+    sum->age_ms = max_i64(sum->age_ms, part->records > 0 ? part->age_ms : UNKNOWN);
+    sum->committed_ms = max_i64(sum->committed_ms, part->committed_ms);
+    sum->moved_ms = max_i64(sum->moved_ms, part->moved_ms);
     sum->uncommitted += part->uncommitted;
     sum->is_partial = sum->is_partial || part->is_partial;
     sum->has_moved = sum->has_moved || part->has_moved;

@@ -4,6 +4,7 @@
  */
 #include "broker/config/memory_budget.h"
 
+#include "base/min_max.h"
 #include "broker/config/config_table.h"
 
 #define NO_BUDGET_BYTES (1ULL << 50)
@@ -20,11 +21,6 @@ static const struct {
 const char *memory_use_label(enum memory_use use)
 {
     return uses[use].label;
-}
-
-static uint64_t smaller(uint64_t one, uint64_t other)
-{
-    return one < other ? one : other;
 }
 
 static uint64_t part_of(const struct broker_config *config, enum memory_use use)
@@ -51,7 +47,7 @@ static uint64_t capped_key(const struct broker_config *config, enum memory_use u
     uint64_t bytes = memory_budget_limit(config, use);
     bool is_kept = is_default_budget && bytes != memory_budget_limit(&defaults, use);
     broker_config_free(&defaults);
-    return is_kept ? bytes : smaller(bytes, part_of(config, use));
+    return is_kept ? bytes : min_u64(bytes, part_of(config, use));
 }
 
 void memory_budget_apply(struct broker_config *config, uint64_t machine_bytes,
@@ -59,7 +55,7 @@ void memory_budget_apply(struct broker_config *config, uint64_t machine_bytes,
 {
     bool is_default = config->memory_budget_bytes == 0;
     if (is_default) {
-        config->memory_budget_bytes = smaller(machine_bytes / 2, control_group_bytes / 4 * 3);
+        config->memory_budget_bytes = min_u64(machine_bytes / 2, control_group_bytes / 4 * 3);
     }
     if (config->memory_budget_bytes < MEMORY_BUDGET_BYTES_MIN) {
         config->memory_budget_bytes = MEMORY_BUDGET_BYTES_MIN;
@@ -68,5 +64,5 @@ void memory_budget_apply(struct broker_config *config, uint64_t machine_bytes,
     config->requests_partial_bytes_max = capped_key(config, MEMORY_PARTIAL_REQUESTS, is_default);
     config->archive_memory_bytes = capped_key(config, MEMORY_ARCHIVE, is_default);
     config->producers_bytes_max =
-        smaller(config->producers_bytes_max, memory_budget_limit(config, MEMORY_PRODUCERS) / 4 * 3);
+        min_u64(config->producers_bytes_max, memory_budget_limit(config, MEMORY_PRODUCERS) / 4 * 3);
 }

@@ -6,8 +6,8 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "base/time_units.h"
 
-#define SECOND_NS 1000000000ULL
 #define LINE_PAUSE_NS 60000000000ull
 
 uint32_t admission_slot(const struct io_address *address)
@@ -50,18 +50,18 @@ bool admission_pace_address(struct admission *admission, uint32_t slot, uint32_t
                             uint64_t now_ns)
 {
     require(slot < ADMISSION_SLOTS && per_second_max > 0);
-    uint64_t cost_ns = SECOND_NS / per_second_max;
-    return cost_ns == 0 ||
-           take(&admission->full_ns_by_address[slot], cost_ns, SECOND_NS, now_ns) <= SECOND_NS;
+    uint64_t cost_ns = NS_PER_SECOND / per_second_max;
+    return cost_ns == 0 || take(&admission->full_ns_by_address[slot], cost_ns, NS_PER_SECOND,
+                                now_ns) <= NS_PER_SECOND;
 }
 
 uint64_t admission_pace(struct admission *admission, uint32_t per_second_max, uint64_t now_ns)
 {
     require(per_second_max > 0);
-    uint64_t cost_ns = SECOND_NS / per_second_max;
+    uint64_t cost_ns = NS_PER_SECOND / per_second_max;
     uint64_t next_ns =
         cost_ns > 0 ? take(&admission->full_ns, cost_ns, UINT64_MAX, now_ns) + cost_ns : 0;
-    return next_ns > SECOND_NS ? next_ns - SECOND_NS : 0;
+    return next_ns > NS_PER_SECOND ? next_ns - NS_PER_SECOND : 0;
 }
 
 bool admission_tells(struct admission *admission, enum admission_verdict verdict, uint64_t now_ns,

@@ -7,6 +7,7 @@
  *
  * Locality: the shard of the connection.
  */
+#include "base/min_max.h"
 #include "broker/connection/connection_internal.h"
 #include "broker/state/broker_shard.h"
 
@@ -14,11 +15,6 @@
 #define LOOK_NS_MAX 60000000000ull
 /* Users may delete themselves.  The response to that waits up to two seconds for other brokers. */
 #define DELETED_USER_NS 3000000000ull
-
-static uint64_t earlier(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
 
 void connection_watch(struct connection *connection, uint64_t deadline_ns)
 {
@@ -164,13 +160,13 @@ void connection_check_deadlines(struct io_timer *timer)
     }
     uint64_t now_ns = io_now_ns(connection->shard->loop);
     uint64_t next_ns = now_ns + LOOK_NS_MAX;
-    next_ns = earlier(next_ns, check_hello(connection, now_ns));
-    next_ns = earlier(next_ns, check_authentication(connection, now_ns));
-    next_ns = earlier(next_ns, check_deleted_user(connection, now_ns));
-    next_ns = earlier(next_ns, check_mute(connection, now_ns));
-    next_ns = earlier(next_ns, check_partial_request(connection, now_ns));
-    next_ns = earlier(next_ns, check_reader(connection, now_ns));
-    next_ns = earlier(next_ns, check_silence(connection, now_ns));
+    next_ns = min_u64(next_ns, check_hello(connection, now_ns));
+    next_ns = min_u64(next_ns, check_authentication(connection, now_ns));
+    next_ns = min_u64(next_ns, check_deleted_user(connection, now_ns));
+    next_ns = min_u64(next_ns, check_mute(connection, now_ns));
+    next_ns = min_u64(next_ns, check_partial_request(connection, now_ns));
+    next_ns = min_u64(next_ns, check_reader(connection, now_ns));
+    next_ns = min_u64(next_ns, check_silence(connection, now_ns));
     if (!connection->is_closing) {
         connection_watch(connection, next_ns);
     }

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/path.h"
 #include "base/trace.h"
 #include "broker/connection/request.h"
 #include "broker/controller/forward.h"
@@ -37,7 +38,6 @@
 /* Time for another survivor to win after this one has given up. */
 #define FAILURE_NS (20 * LOOK_NS)
 #define GIVE_UP_TIMEOUT_MS 5000
-#define PATH_BYTES_MAX 4096
 
 /* ---- Writing the result ---- */
 
@@ -69,17 +69,12 @@ static void submit(struct file_work *file)
     io_work_submit(file->lost->shard->loop, &file->work);
 }
 
-static int path_of(char path[PATH_BYTES_MAX], const char *directory, const char *name)
-{
-    int length = snprintf(path, PATH_BYTES_MAX, "%s/%s", directory, name);
-    return length > 0 && length < PATH_BYTES_MAX ? 0 : -ENAMETOOLONG;
-}
-
 static void write_result_run(struct io_work *work)
 {
     struct file_work *file = container_of(work, struct file_work, work);
     char path[PATH_BYTES_MAX];
-    file->result = path_of(path, file->data_directory, LOST_BROKERS_RESULT_FILE);
+    file->result =
+        path_join(path, file->data_directory, LOST_BROKERS_RESULT_FILE) ? 0 : -ENAMETOOLONG;
     if (file->result == 0) {
         file->result = io_path_replace(path, file->text, file->length);
     }
@@ -472,7 +467,8 @@ static void read_order_run(struct io_work *work)
 {
     struct file_work *file = container_of(work, struct file_work, work);
     char path[PATH_BYTES_MAX];
-    file->result = path_of(path, file->data_directory, LOST_BROKERS_ORDER_FILE);
+    file->result =
+        path_join(path, file->data_directory, LOST_BROKERS_ORDER_FILE) ? 0 : -ENAMETOOLONG;
     if (file->result == 0) {
         file->result = io_path_read(path, LOST_BROKERS_FILE_BYTES_MAX, &file->content);
     }

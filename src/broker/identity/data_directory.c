@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/crc32c.h"
+#include "base/path.h"
 #include "base/prng.h"
 #include "base/trace.h"
 #include "broker/identity/last_start.h"
@@ -35,7 +36,6 @@
 #define META_VERSION_FORMAT 4
 #define META_END_BYTES 8 /* format and checksum */
 #define META_BYTES_MAX 4096
-#define PATH_BYTES_MAX 4096
 
 static uint64_t mix_text(uint64_t seed, const char *text)
 {
@@ -54,12 +54,6 @@ struct uuid data_directory_cluster_id(const char *cluster_name)
 {
     return uuid_from_random(mix_text(0x666c6f74696c6c61u, cluster_name),
                             mix_text(0x636c757374657221u, cluster_name));
-}
-
-static bool path_of(char path[PATH_BYTES_MAX], const char *directory, const char *name)
-{
-    int length = snprintf(path, PATH_BYTES_MAX, "%s/%s", directory, name);
-    return length > 0 && length < PATH_BYTES_MAX;
 }
 
 /* Leaves a file alone that has this content already, because a full disk would refuse the write. */
@@ -111,7 +105,7 @@ static struct buf *meta_encode(const struct data_directory *directory, uint32_t 
 static int meta_write(const struct data_directory *directory, uint32_t format)
 {
     char path[PATH_BYTES_MAX];
-    if (!path_of(path, directory->path, "meta")) {
+    if (!path_join(path, directory->path, "meta")) {
         return -ENAMETOOLONG;
     }
     struct buf *content = meta_encode(directory, format);
@@ -225,7 +219,7 @@ static int meta_read(struct data_directory *directory)
     char path[PATH_BYTES_MAX];
     struct buf *content = NULL;
     struct data_directory found = *directory;
-    int result = path_of(path, directory->path, "meta")
+    int result = path_join(path, directory->path, "meta")
                      ? io_path_read(path, META_BYTES_MAX, &content)
                      : -ENAMETOOLONG;
     if (result == 0 && meta_decode(&found, content)) {
@@ -296,7 +290,7 @@ static bool identity_read(struct data_directory *directory, struct identity_file
 static bool has_file(const char *directory, const char *name)
 {
     char path[PATH_BYTES_MAX];
-    return path_of(path, directory, name) && io_path_exists(path);
+    return path_join(path, directory, name) && io_path_exists(path);
 }
 
 static bool note_replica(const char *name, void *context)
@@ -313,7 +307,7 @@ bool data_directory_is_used(const char *directory)
     if (has_file(directory, "meta") || has_file(directory, COMMIT_CHECKPOINT_NAME)) {
         return true;
     }
-    if (path_of(groups, directory, "groups")) {
+    if (path_join(groups, directory, "groups")) {
         (void)io_directory_list(groups, note_replica, &has_replica);
     }
     return has_replica;
@@ -343,7 +337,7 @@ void data_directory_set_alive(const struct data_directory *directory, int64_t al
 {
     char path[PATH_BYTES_MAX];
     struct io_file *file;
-    if (path_of(path, directory->path, "lock") && io_file_open(&file, path, IO_OPEN_WRITE) == 0) {
+    if (path_join(path, directory->path, "lock") && io_file_open(&file, path, IO_OPEN_WRITE) == 0) {
         (void)io_file_set_modified_ms(file, alive_ms);
         io_file_release(file);
     }
@@ -364,7 +358,7 @@ static bool prepare(struct data_directory *directory, bool holds_lock, char *err
 {
     char path[PATH_BYTES_MAX];
     int result = -ENAMETOOLONG;
-    if (path_of(path, directory->path, "lock")) {
+    if (path_join(path, directory->path, "lock")) {
         directory->alive_ms = last_alive_ms(path);
         result = holds_lock ? 0 : io_path_lock(path);
     }

@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "base/big_endian.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "base/trace.h"
 #include "broker/partition/partition_state.h"
 #include "broker/partition/partition_tier.h"
@@ -65,11 +66,6 @@ static bool is_all_committed(const struct partition *partition)
 static bool leads(const struct partition *partition)
 {
     return partition->state == PARTITION_RUNNING && partition->leadership.is_leader;
-}
-
-static int64_t smaller(int64_t left, int64_t right)
-{
-    return left < right ? left : right;
 }
 
 /* ---- The state ---- */
@@ -261,10 +257,10 @@ static enum replica_result fill(struct partition *partition, const struct mirror
         if (!is_all_committed(partition)) {
             return REPLICA_FULL;
         }
-        result = abort_transactions(partition, smaller(offset, item->source_start_offset));
+        result = abort_transactions(partition, min_i64(offset, item->source_start_offset));
     }
     while (result == REPLICA_OK && log_end(partition) < offset) {
-        int64_t span = smaller(offset - log_end(partition), INT32_MAX);
+        int64_t span = min_i64(offset - log_end(partition), INT32_MAX);
         result = propose_made(partition, wire_batch_filler(0, (int32_t)(span - 1), 0), span);
     }
     return result;
@@ -424,7 +420,7 @@ static bool try_complete(struct partition *partition, struct mirror_item *item)
     if (!leads(partition) || replica_high_watermark(partition->group) < item->awaited_offset) {
         return false;
     }
-    int64_t start_offset = smaller(item->source_start_offset, (int64_t)item->awaited_offset);
+    int64_t start_offset = min_i64(item->source_start_offset, (int64_t)item->awaited_offset);
     if (start_offset <= (int64_t)partition_log_start(partition)) {
         complete(partition, item, WIRE_ERROR_NONE);
         return true;

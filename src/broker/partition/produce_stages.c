@@ -4,9 +4,8 @@
  */
 #include "broker/partition/produce_stages.h"
 
+#include "base/time_units.h"
 #include "broker/state/broker_shard.h"
-
-#define NS_PER_US 1000
 
 static const struct log_flush_times *newest_flush(const struct partition *partition)
 {

@@ -5,6 +5,7 @@
 #include "broker/peer/certificate_watch.h"
 
 #include "base/list.h"
+#include "base/time_units.h"
 #include "base/trace.h"
 #include "broker/config/identity.h"
 #include "broker/state/broker_process.h"
@@ -12,8 +13,6 @@
 
 #include <inttypes.h>
 
-#define DAY_S 86400
-#define DAY_NS (DAY_S * 1000000000ull)
 #define WARNING_DAYS 30
 #define REFRESH_NS 4000000000ULL
 
@@ -21,7 +20,8 @@
 static int64_t days_between(int64_t now_s, int64_t end_s)
 {
     int64_t left_s = end_s - now_s;
-    return left_s >= 0 ? left_s / DAY_S : -((-left_s + DAY_S - 1) / DAY_S);
+    return left_s >= 0 ? left_s / SECONDS_PER_DAY
+                       : -((-left_s + SECONDS_PER_DAY - 1) / SECONDS_PER_DAY);
 }
 
 int64_t certificate_days_left(const struct io_tls *tls, int64_t now_s)
@@ -103,7 +103,7 @@ static void report(struct certificate_watch *watch, struct certificate_files *fi
                        "peers without a newer one need: remove or replace that certificate",
                        files->listener->tls_certificate);
         }
-        files->warn_ns = io_now_ns(watch->loop) + DAY_NS;
+        files->warn_ns = io_now_ns(watch->loop) + SECONDS_PER_DAY * NS_PER_SECOND;
     }
 }
 

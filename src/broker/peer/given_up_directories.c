@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/memory.h"
+#include "base/path.h"
 #include "base/trace.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"
@@ -32,13 +33,6 @@
 #define ENTRY_BYTES (sizeof(uint32_t) + 16 + 1)
 #define HEAD_BYTES (3 * sizeof(uint32_t))
 #define BYTES_MAX (HEAD_BYTES + CLUSTER_BROKERS_MAX * ENTRY_BYTES + sizeof(uint32_t))
-#define PATH_BYTES_MAX 4096
-
-static int path_of(char path[PATH_BYTES_MAX], const char *directory)
-{
-    int length = snprintf(path, PATH_BYTES_MAX, "%s/" FILE_NAME, directory);
-    return length > 0 && length < PATH_BYTES_MAX ? 0 : -ENAMETOOLONG;
-}
 
 /* ---- Reading, at the start ---- */
 
@@ -69,7 +63,7 @@ void given_up_directories_load(struct given_up_directories *given_up, const char
 {
     char path[PATH_BYTES_MAX];
     struct buf *content = NULL;
-    int result = path_of(path, data_directory);
+    int result = path_join(path, data_directory, FILE_NAME) ? 0 : -ENAMETOOLONG;
     result = result == 0 ? io_path_read(path, BYTES_MAX, &content) : result;
     if (result == 0 && !decode(given_up, content)) {
         result = -EBADMSG;
@@ -132,7 +126,7 @@ static void write_run(struct io_work *work)
 {
     struct keeping_work *keeping = container_of(work, struct keeping_work, work);
     char path[PATH_BYTES_MAX];
-    keeping->result = path_of(path, keeping->data_directory);
+    keeping->result = path_join(path, keeping->data_directory, FILE_NAME) ? 0 : -ENAMETOOLONG;
     if (keeping->result == 0) {
         keeping->result =
             io_path_replace(path, keeping->content->data, keeping->content->length_bytes);

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/memory.h"
+#include "base/time_units.h"
 #include "base/trace.h"
 #include "broker/peer/peer_dial.h"
 #include "broker/peer/peer_presence.h"
@@ -20,7 +21,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define MS_NS 1000000ULL
 #define CONNECT_MS 1000
 /* After a TLS handshake has timed out.  Brokers that lack processor time would otherwise spend all
  * of it on handshakes that the other side has given up. */
@@ -282,14 +282,14 @@ static void note_round_trip(struct peer_link *link, const struct peer_ping_respo
     uint64_t now_ns = io_clock_ns(link->links->shard->loop);
     uint64_t trip_ns = now_ns - link->ping_due_ns;
     uint64_t reverse_ns =
-        link->ping_sent_ns - link->ping_due_ns + response->reverse_trip_ms * MS_NS;
+        link->ping_sent_ns - link->ping_due_ns + response->reverse_trip_ms * NS_PER_MS;
     uint64_t bytes =
         link->way.end > link->delivered_bytes ? link->way.end - link->delivered_bytes : 0;
-    uint32_t bytes_per_ms = (uint32_t)(bytes / ((now_ns - link->delivered_ns) / MS_NS + 1));
+    uint32_t bytes_per_ms = (uint32_t)(bytes / ((now_ns - link->delivered_ns) / NS_PER_MS + 1));
     link->bytes_per_ms = bytes_per_ms;
     status->sent_bytes_per_ms = response->sent_bytes_per_ms;
     status->hot_trip_ms = response->hot_trip_ms;
-    status->latest_trip_ms = (uint32_t)(trip_ns / MS_NS);
+    status->latest_trip_ms = (uint32_t)(trip_ns / NS_PER_MS);
     status->peak_bytes_per_ms = (uint32_t)(status->peak_bytes_per_ms * PEAK_KEPT_PERCENT / 100);
     if (status->latest_trip_ms < FITNESS_SLOW_MS && bytes_per_ms > status->peak_bytes_per_ms) {
         status->peak_bytes_per_ms = bytes_per_ms;

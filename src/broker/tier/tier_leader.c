@@ -8,6 +8,7 @@
 #include "broker/tier/tier_leader.h"
 
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "base/trace.h"
 #include "broker/partition/partition_hold.h"
 #include "broker/state/data_age.h"
@@ -15,16 +16,6 @@
 #include "cluster/tiering.h"
 
 #include <inttypes.h>
-
-static int64_t smaller(int64_t left, int64_t right)
-{
-    return left < right ? left : right;
-}
-
-static int64_t larger(int64_t left, int64_t right)
-{
-    return left > right ? left : right;
-}
 
 /* ---- Life ---- */
 
@@ -152,13 +143,13 @@ static int64_t expired_end(const struct partition *partition, const struct log_r
     int64_t archived_end = archive_list_end(partition->tier);
     int64_t end = (int64_t)partition_expired_end(partition, total, now_ms);
     uint64_t next_offset = log_next_offset(log);
-    end = smaller(
+    end = min_i64(
         end, total->kept_offsets < next_offset ? (int64_t)(next_offset - total->kept_offsets) : 0);
     /* Retention has left this gap before the replica knew of any object. */
     if (local_start > archived_end) {
-        end = larger(end, local_start);
+        end = max_i64(end, local_start);
     }
-    return smaller(end, (int64_t)replica_high_watermark(partition->group));
+    return min_i64(end, (int64_t)replica_high_watermark(partition->group));
 }
 
 /* Returns the offset below which the records are due for upload. */
@@ -171,9 +162,9 @@ static int64_t due_end(const struct partition *partition, int64_t now_ms)
     if (!partition->rules.tiers || !partition->rules.tier.copies) {
         return 0;
     }
-    int64_t end = larger((int64_t)log_retention_end(log, &lag, now_ms),
-                         (int64_t)log_retention_end(log, &local, now_ms));
-    return smaller(end, (int64_t)partition_decided_offset(partition));
+    int64_t end = max_i64((int64_t)log_retention_end(log, &lag, now_ms),
+                          (int64_t)log_retention_end(log, &local, now_ms));
+    return min_i64(end, (int64_t)partition_decided_offset(partition));
 }
 
 void tier_leader_look(struct partition *partition, const struct log_retention *total,
@@ -212,8 +203,8 @@ static uint64_t measure_lag_ns(struct tier_leader *leader, uint64_t now_ns)
 {
     const struct partition *partition = leader->partition;
     int64_t done_offset =
-        larger(archive_list_end(partition->tier), (int64_t)partition_log_start(partition));
-    if (done_offset >= smaller(leader->lag_offset, leader->due_offset)) {
+        max_i64(archive_list_end(partition->tier), (int64_t)partition_log_start(partition));
+    if (done_offset >= min_i64(leader->lag_offset, leader->due_offset)) {
         leader->lag_offset = leader->due_offset;
         leader->lag_since_ns = now_ns;
     }

@@ -7,6 +7,7 @@
  * The tool exchanges files with the broker in its data directory, so that only users with write
  * permission can do this.  It removes an order that the broker does not take in time.
  */
+#include "base/path.h"
 #include "broker/controller/lost_brokers_order.h"
 #include "cli/command/command_table.h"
 
@@ -22,7 +23,6 @@
 #define POLLS_A_SECOND 10
 #define TRIAL_SECONDS 10
 #define RECOVERY_SECONDS 150
-#define PATH_BYTES_MAX 4096
 #define LIST_BYTES_MAX 1024
 
 struct recovery {
@@ -45,20 +45,14 @@ struct report {
 
 /* ---- Files ---- */
 
-static char *path_of(const struct recovery *recovery, const char *name, char path[PATH_BYTES_MAX])
-{
-    snprintf(path, PATH_BYTES_MAX, "%s/%s", recovery->directory, name);
-    return path;
-}
-
 /* Writes a new file and renames it, so that the broker reads all of it or nothing.  The file is
  * readable for others, as the broker may run as another user. */
 static bool write_order(const struct recovery *recovery, const char *verb)
 {
     char path[PATH_BYTES_MAX];
     char new_path[PATH_BYTES_MAX];
-    path_of(recovery, LOST_BROKERS_ORDER_FILE, path);
-    path_of(recovery, LOST_BROKERS_ORDER_FILE ".new", new_path);
+    path_join(path, recovery->directory, LOST_BROKERS_ORDER_FILE);
+    path_join(new_path, recovery->directory, LOST_BROKERS_ORDER_FILE ".new");
     FILE *file = fopen(new_path, "w");
     if (file == NULL) {
         return false;
@@ -77,7 +71,8 @@ static bool read_report(const struct recovery *recovery, struct report *report)
         "leaderless %u refusable %u refused %u gone %u offline_id %u affected_id %u "
         "awaited_id %u leaderless_group_id %llu";
     char path[PATH_BYTES_MAX];
-    FILE *file = fopen(path_of(recovery, LOST_BROKERS_RESULT_FILE, path), "r");
+    path_join(path, recovery->directory, LOST_BROKERS_RESULT_FILE);
+    FILE *file = fopen(path, "r");
     if (file == NULL) {
         return false;
     }
@@ -97,11 +92,12 @@ static int send_order(const struct recovery *recovery, const char *verb, int sec
 {
     const struct timespec pause = {.tv_nsec = POLL_NS};
     char path[PATH_BYTES_MAX];
-    unlink(path_of(recovery, LOST_BROKERS_RESULT_FILE, path));
+    path_join(path, recovery->directory, LOST_BROKERS_RESULT_FILE);
+    unlink(path);
     if (!write_order(recovery, verb)) {
         return tool_fail("cannot write to %s: %s", recovery->directory, strerror(errno));
     }
-    path_of(recovery, LOST_BROKERS_ORDER_FILE, path);
+    path_join(path, recovery->directory, LOST_BROKERS_ORDER_FILE);
     for (int polls = 0; polls < seconds * POLLS_A_SECOND; polls++) {
         if (read_report(recovery, report)) {
             return TOOL_DONE;

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/time_units.h"
 #include "log/recycling/recycled_file.h"
 #include "log/stream.h"
 #include "log/wal/wal.h"
@@ -16,7 +17,6 @@
 
 #define SPARES_MAX 4 /* of a log */
 #define LOOK_NS 1000000000ull
-#define NS_PER_MS 1000000ull
 #define PAYING_DIVISOR                                                                             \
     4 /* of the WAL threshold; a sync in place costs less than one that grows a file */
 

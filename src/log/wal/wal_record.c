@@ -6,6 +6,7 @@
  */
 #include "base/array.h"
 #include "base/crc32c.h"
+#include "base/min_max.h"
 #include "log/stream.h"
 #include "log/wal/wal.h"
 
@@ -122,11 +123,6 @@ static void write_head(const struct wal_record *record)
     wal_head_encode(table->data, &head);
 }
 
-static uint32_t smaller(uint32_t left, uint32_t right)
-{
-    return left < right ? left : right;
-}
-
 /* Fills the record's last block, and the part by which the file grows beyond it. */
 static void add_zeros(const struct wal_record *record)
 {
@@ -137,13 +133,13 @@ static void add_zeros(const struct wal_record *record)
     uint32_t end = wal_whole_blocks(at);
     if (end > *file_bytes) {
         if (record->length_bytes < SHORT_RECORD_BYTES) {
-            end = smaller(end + smaller(end, AHEAD_BYTES_MAX), wal->file_bytes_max);
+            end = min_u32(end + min_u32(end, AHEAD_BYTES_MAX), wal->file_bytes_max);
         }
         *file_bytes = end;
     }
     for (; at < end; at += sizeof zeros) {
         log_flush_extend(record->flush,
-                         (struct buf_slice){NULL, zeros, smaller(end - at, sizeof zeros)});
+                         (struct buf_slice){NULL, zeros, min_u32(end - at, sizeof zeros)});
     }
 }
 

@@ -4,15 +4,12 @@
  */
 #include "log/wal/wal_reserve.h"
 
+#include "base/min_max.h"
+
 #include <errno.h>
 
 #define GROWTH_FACTOR 4
 #define FREE_SPACE_DIVISOR 64 /* the reserve grows up to this fraction of the free space */
-
-static uint64_t smaller(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
 
 void wal_reserve_plan_nothing(struct wal_reserve *reserve)
 {
@@ -22,8 +19,8 @@ void wal_reserve_plan_nothing(struct wal_reserve *reserve)
 
 void wal_reserve_plan_growth(struct wal_reserve *reserve, uint64_t free_bytes)
 {
-    uint64_t bytes = smaller(reserve->held_bytes * GROWTH_FACTOR,
-                             smaller(WAL_RESERVE_BYTES_MAX, free_bytes / FREE_SPACE_DIVISOR));
+    uint64_t bytes = min_u64(reserve->held_bytes * GROWTH_FACTOR,
+                             min_u64(WAL_RESERVE_BYTES_MAX, free_bytes / FREE_SPACE_DIVISOR));
     bytes = bytes > WAL_RESERVE_BYTES_MIN ? bytes : WAL_RESERVE_BYTES_MIN;
     reserve->plan = WAL_RESERVE_GROWS;
     reserve->planned_bytes = bytes > reserve->held_bytes ? bytes : 0;

@@ -3,6 +3,7 @@
  * world.c -- the world as a whole: its steps, its digest, and its findings.
  */
 #include "base/assert.h"
+#include "base/time_units.h"
 #include "fiber.h"
 #include "io/loop.h"
 #include "network.h"
@@ -13,7 +14,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NS_PER_US UINT64_C(1000)
 #define NS_PER_S UINT64_C(1000000000)
 
 /* Wall clocks jump on hosts up to this number; another bound would be another run for every seed.

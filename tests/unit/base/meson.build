@@ -1,4 +1,4 @@
-foreach name : ['arena', 'array', 'assert', 'big_endian', 'budget', 'buf', 'crc32c', 'map', 'memory_use', 'ordered_set', 'prng', 'trace', 'uuid']
+foreach name : ['arena', 'array', 'assert', 'big_endian', 'budget', 'buf', 'crc32c', 'map', 'memory_use', 'ordered_set', 'path', 'prng', 'trace', 'uuid']
   test('base_' + name,
     executable('test_base_' + name, 'test_' + name + '.c',
       dependencies: [base_dependency, cmocka_dependency, thread_dependency]),
