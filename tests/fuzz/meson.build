@@ -28,7 +28,7 @@ fuzz_targets = [
   ['broker', 'profile', broker_dependency, {}],
   ['cli', 'scram_client', [auth_dependency, wire_dependency], {'sources': '../../src/cli/client/scram_client.c'}],
   ['cli', 'tool_input',
-   [auth_dependency, wire_dependency, dependency('jansson'), declare_dependency(compile_args: '-D_GNU_SOURCE')],
+   [auth_dependency, delay_dependency, dependency('jansson'), declare_dependency(compile_args: '-D_GNU_SOURCE')],
    {'sources': cli_tool_sources + suggestion_sources}],
   ['cluster', 'acls', cluster_dependency, {'sources': 'cluster/requests.c'}],
   ['cluster', 'credentials', cluster_dependency, {'sources': 'cluster/requests.c'}],

@@ -4,95 +4,60 @@
  */
 #include "cli/tool/units.h"
 
-#include <ctype.h>
+#include "delay/time_text.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
+#define DATE_LENGTH 10 /* 2026-03-01 */
+
 /* ---- Reading ---- */
 
-static bool skip(const char **at, char wanted)
+static bool parse_with_zone(const char *text, int64_t *time_ms)
 {
-    bool is_there = **at == wanted;
-    *at += is_there;
-    return is_there;
+    return delay_parse_printed_time(
+        (struct wire_bytes){(const uint8_t *)text, (int32_t)strlen(text)}, time_ms);
 }
 
-/* Reads exactly so many digits. */
-static bool take_field(const char **at, int digits, int max, int *field)
+/* Returns the time at which local clocks show what a clock in UTC shows at utc_ms. */
+static int64_t same_local_time_ms(int64_t utc_ms)
 {
-    for (*field = 0; digits > 0 && isdigit((unsigned char)**at); digits--) {
-        *field = *field * 10 + *(*at)++ - '0';
-    }
-    return digits == 0 && *field <= max;
+    int64_t fraction_ms = (utc_ms % 1000 + 1000) % 1000;
+    time_t utc_s = (utc_ms - fraction_ms) / 1000;
+    struct tm fields;
+    gmtime_r(&utc_s, &fields);
+    fields.tm_isdst = -1;
+    return (int64_t)mktime(&fields) * 1000 + fraction_ms;
 }
 
-static bool take_clock(const char **at, struct tm *fields, int *fraction_ms)
-{
-    if (!take_field(at, 2, 23, &fields->tm_hour) || !skip(at, ':') ||
-        !take_field(at, 2, 59, &fields->tm_min)) {
-        return false;
-    }
-    if (!skip(at, ':')) {
-        return true;
-    }
-    if (!take_field(at, 2, 59, &fields->tm_sec)) {
-        return false;
-    }
-    if (skip(at, '.')) {
-        for (int weight = 100; isdigit((unsigned char)**at); weight /= 10) {
-            *fraction_ms += weight * (*(*at)++ - '0');
-        }
-    }
-    return true;
-}
-
-static bool parse_zone(const char *text, int *east_s)
-{
-    int sign = *text == '-' ? -1 : 1;
-    int hours = 0;
-    int minutes = 0;
-    if (!skip(&text, '+') && !skip(&text, '-')) {
-        return strcmp(text, "Z") == 0;
-    }
-    if (!take_field(&text, 2, 23, &hours)) {
-        return false;
-    }
-    if ((skip(&text, ':') || *text != 0) && !take_field(&text, 2, 59, &minutes)) {
-        return false;
-    }
-    *east_s = sign * (hours * 3600 + minutes * 60);
-    return *text == 0;
-}
-
+/* The grammar of delay headers demands a time of day and a zone, so this function adds what is
+ * missing.  The grammar also takes a bare number, which the tool could not tell from an offset. */
 static bool parse_date(const char *text, int64_t *time_ms)
 {
-    struct tm fields = {.tm_isdst = -1};
-    int fraction_ms = 0;
-    int east_s = 0;
-    if (!take_field(&text, 4, 9999, &fields.tm_year) || !skip(&text, '-') ||
-        !take_field(&text, 2, 12, &fields.tm_mon) || !skip(&text, '-') ||
-        !take_field(&text, 2, 31, &fields.tm_mday)) {
+    char full[128];
+    if (strlen(text) < DATE_LENGTH || strlen(text) > sizeof full - sizeof "T00:00Z" ||
+        text[4] != '-') {
         return false;
     }
-    if ((skip(&text, 'T') || skip(&text, ' ')) && !take_clock(&text, &fields, &fraction_ms)) {
-        return false;
+    const char *rest = text + DATE_LENGTH;
+    const char *midnight = *rest == 'T' || *rest == ' ' ? "" : "T00:00";
+    int length = snprintf(full, sizeof full, "%.*s%s%s", DATE_LENGTH, text, midnight, rest);
+    if (!parse_with_zone(full, time_ms)) {
+        memcpy(full + length, "Z", sizeof "Z");
+        if (!parse_with_zone(full, time_ms)) {
+            return false;
+        }
+        *time_ms = same_local_time_ms(*time_ms);
     }
-    if (*text != 0 && !parse_zone(text, &east_s)) {
-        return false;
-    }
-    fields.tm_year -= 1900;
-    int month = --fields.tm_mon;
-    int64_t time_s = *text != 0 ? timegm(&fields) - east_s : mktime(&fields);
-    *time_ms = time_s * 1000 + fraction_ms;
-    return time_s >= 0 && fields.tm_mon == month; /* the 30th of February has become March */
+    return *time_ms >= 0;
 }
 
 bool units_parse_time(const char *text, int64_t now_ms, int64_t *time_ms)
 {
     int64_t ago_ms = 0;
-    if (skip(&text, '@')) {
-        return units_parse_number(text, time_ms);
+    if (*text == '@') {
+        return units_parse_number(text + 1, time_ms);
     }
     if (strcmp(text, "now") == 0 || units_parse_duration(text + (*text == '-'), &ago_ms)) {
         *time_ms = ago_ms < now_ms ? now_ms - ago_ms : 0;

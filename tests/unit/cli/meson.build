@@ -9,7 +9,7 @@ test('cli_scram_client',
 test('cli_tool_input',
   executable('test_cli_tool_input', 'test_tool_input.c', cli_tool_sources, suggestion_sources,
     c_args: ['-D_GNU_SOURCE'],
-    dependencies: [auth_dependency, wire_dependency, dependency('jansson'), cmocka_dependency]),
+    dependencies: [auth_dependency, delay_dependency, dependency('jansson'), cmocka_dependency]),
   suite: 'unit')
 test('cli_log_cursor',
   executable('test_cli_log_cursor', 'test_log_cursor.c',
