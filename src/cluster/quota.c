@@ -222,8 +222,3 @@ size_t cluster_quota_count(const struct cluster_metadata *metadata)
 {
     return metadata->quotas.entries.count;
 }
-
-uint64_t cluster_quota_changes(const struct cluster_metadata *metadata)
-{
-    return 1 + metadata->changes.resets + metadata->changes.quotas;
-}

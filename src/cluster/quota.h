@@ -67,8 +67,6 @@ const struct cluster_quota *cluster_quota_next(const struct cluster_metadata *me
                                                const struct cluster_quota *previous);
 /* Returns the number of entities that have a quota. */
 size_t cluster_quota_count(const struct cluster_metadata *metadata);
-/* Returns a number that grows whenever the quotas of this copy may have changed; never 0. */
-uint64_t cluster_quota_changes(const struct cluster_metadata *metadata);
 
 /* Return the names in the protocol, such as "producer_byte_rate" and "client-id". */
 const char *cluster_quota_key_name(enum cluster_quota_key key);

@@ -97,7 +97,6 @@ bool quotas_apply(struct cluster_metadata *metadata, struct wire_cursor *cursor,
             quota_table_set(table, &entity, (enum cluster_quota_key)setting->key, setting->value);
         }
     }
-    metadata->changes.quotas++;
     return true;
 }
 

@@ -34,7 +34,6 @@ struct quota_table {
 struct security_changes {
     uint64_t acls;
     uint64_t credentials;
-    uint64_t quotas;
     uint64_t resets;
 };
 

@@ -37,8 +37,7 @@ struct job {
     struct io_file *file;
     uint64_t position; /* position at which the search begins; afterwards that of content */
     uint64_t end;
-    uint64_t offset;       /* offset of the first record wanted */
-    uint64_t offset_limit; /* end of the search: no batch from here on is needed */
+    uint64_t offset; /* offset of the first record wanted */
     uint64_t bytes_max;
     uint64_t truncations;
     struct buf *content;

@@ -57,16 +57,6 @@ const char *member_list(const json_t *object, const char *key)
     return kept[next] != NULL ? kept[next] : "";
 }
 
-bool member_contains(const json_t *object, const char *key, long long number)
-{
-    FOR_EACH_ITEM (item, json_object_get(object, key)) {
-        if (json_integer_value(item) == number) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* ---- Sorting ---- */
 
 struct weighed {

@@ -33,7 +33,6 @@ size_t member_length(const json_t *object, const char *key);
 /* Returns an array of numbers as "1,2,3".  The text is valid until the fourth call after this one.
  */
 const char *member_list(const json_t *object, const char *key);
-bool member_contains(const json_t *object, const char *key, long long number);
 
 /* Returns a new array of the rows, the heaviest first.  Rows of equal weight keep their order. */
 json_t *document_sort_rows(const json_t *rows, double (*weigh)(const json_t *row));

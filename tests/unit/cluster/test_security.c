@@ -351,11 +351,10 @@ static void test_entities_end_at_their_limit(void **state)
 
 /* ---- All of them ---- */
 
-static void expect_growth(const struct cluster_metadata *metadata, uint64_t seen[3])
+static void expect_growth(const struct cluster_metadata *metadata, uint64_t seen[2])
 {
-    uint64_t now[] = {cluster_acl_changes(metadata), cluster_credential_changes(metadata),
-                      cluster_quota_changes(metadata)};
-    for (size_t i = 0; i < 3; i++) {
+    uint64_t now[] = {cluster_acl_changes(metadata), cluster_credential_changes(metadata)};
+    for (size_t i = 0; i < 2; i++) {
         assert_true(now[i] > seen[i]);
         seen[i] = now[i];
     }
@@ -366,11 +365,10 @@ static void test_change_counters_never_repeat(void **state)
 {
     (void)state;
     struct cluster_metadata *metadata = cluster_metadata_new();
-    uint64_t seen[3] = {0};
+    uint64_t seen[2] = {0};
     expect_growth(metadata, seen);
     create_acls(metadata, 0, 1, 1);
     set_user(metadata, "ann", 1);
-    set_connection_rate(metadata, NULL, 1);
     expect_growth(metadata, seen);
     reload(metadata);
     expect_growth(metadata, seen);
