@@ -110,11 +110,7 @@ static void log_refusal(const struct partition *partition, const char *message)
 {
     struct broker_shard *shard = partition->shard;
     const char *topic = partition->spec.topic;
-    uint64_t source = line_limit_source(line_limit_source(LINE_LIMIT_SOURCE, topic, strlen(topic)),
-                                        message, strlen(message));
-    uint64_t suppressed = 0;
-    if (line_limit_allows_source(&shard->delay_lines, io_now_ns(shard->loop), source,
-                                 &suppressed)) {
+    if (line_limit_allows_refusal(&shard->delay_lines, io_now_ns(shard->loop), topic, message)) {
         trace_warn("delay topic %s has refused a batch: %s", topic, message);
     }
 }

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #define LINE_LIMIT_A_SECOND 20
 
@@ -79,6 +80,16 @@ static inline bool line_limit_allows_source(struct line_limit *limit, uint64_t n
     }
     *place = (struct line_limit_source){source, now_ns};
     return true;
+}
+
+/* The same for the reason why a topic refuses a batch. */
+static inline bool line_limit_allows_refusal(struct line_limit *limit, uint64_t now_ns,
+                                             const char *topic, const char *reason)
+{
+    uint64_t source = line_limit_source(LINE_LIMIT_SOURCE, topic, strlen(topic));
+    uint64_t missed;
+    return line_limit_allows_source(limit, now_ns,
+                                    line_limit_source(source, reason, strlen(reason)), &missed);
 }
 
 #endif

@@ -131,11 +131,7 @@ static void log_refusal(const struct partition *partition, const char *message)
 {
     struct broker_shard *shard = partition->shard;
     const char *topic = partition->spec.topic;
-    uint64_t source = line_limit_source(line_limit_source(LINE_LIMIT_SOURCE, topic, strlen(topic)),
-                                        message, strlen(message));
-    uint64_t suppressed = 0;
-    if (line_limit_allows_source(&shard->schema_lines, io_now_ns(shard->loop), source,
-                                 &suppressed)) {
+    if (line_limit_allows_refusal(&shard->schema_lines, io_now_ns(shard->loop), topic, message)) {
         trace_warn("schema validation has refused a batch for topic %s: %s", topic, message);
     }
 }
