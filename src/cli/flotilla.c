@@ -44,25 +44,6 @@ static int run_or_watch(const struct tool_command *command, const struct tool_op
     return status;
 }
 
-/* `produce $TOPIC -zlz4` with an empty variable must not create the topic -zlz4. */
-static bool check_name(const struct command_line *line, const struct tool_options *options)
-{
-    const char *name = line->ambiguous_name;
-    if (name == NULL ||
-        (line->command != &command_produce && line->command != &command_topic_create)) {
-        return true;
-    }
-    admin_init(options->admin, options);
-    bool exists = admin_connect(options->admin) &&
-                  admin_find_topic(options->admin, wire_string_from(name)) != NULL;
-    admin_free(options->admin);
-    if (!exists) {
-        tool_usage("the topic's name is missing; if it is %s, write -- before it",
-                   tool_shown(name));
-    }
-    return exists;
-}
-
 static int run(const struct command_line *line)
 {
     struct tool_problem problem = {0};
@@ -75,8 +56,7 @@ static int run(const struct command_line *line)
                                    .arguments = line->arguments,
                                    .argument_count = line->argument_count};
     bool is_ready = shared_options_take(&options, !line->command->is_local) &&
-                    (line->command->is_local || security_prepare(&security)) &&
-                    check_name(line, &options);
+                    (line->command->is_local || security_prepare(&security));
     int status = is_ready ? run_or_watch(line->command, &options) : TOOL_USAGE;
     progress_end();
     security_wipe(&security);

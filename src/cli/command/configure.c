@@ -181,7 +181,6 @@ const struct tool_command command_topic_configure = {
     .examples = TOOL_EXAMPLES("flotilla topic configure orders retention.ms=7d retention.bytes=1GB",
                               "flotilla topic configure orders --delete retention.ms"),
     .positionals_max = TOOL_ANY_COUNT,
-    .name_stand_ins = "",
     .run = run_topic_configure,
 };
 

@@ -294,6 +294,5 @@ const struct tool_command command_consume = {
         "flotilla consume orders --last 10 -v", "flotilla consume orders --since 1h -F '%d %k %v'",
         "flotilla consume -r 'logs.*' -f", "flotilla consume orders -e -o json > orders.jsonl"),
     .positionals_max = TOOL_ANY_COUNT,
-    .name_stand_ins = "",
     .run = run_consume,
 };

@@ -327,7 +327,6 @@ const struct tool_command command_group_describe = {
     .examples = TOOL_EXAMPLES("flotilla group describe billing",
                               "flotilla group describe billing --csv > offsets.csv"),
     .positionals_max = TOOL_ANY_COUNT,
-    .name_stand_ins = "",
     .run = run_group_describe,
 };
 
@@ -339,7 +338,6 @@ const struct tool_command command_group_delete = {
     .text = "Deletes groups without members, and their committed offsets.",
     .examples = TOOL_EXAMPLES("flotilla group delete billing"),
     .positionals_max = TOOL_ANY_COUNT,
-    .name_stand_ins = "",
     .run = run_group_delete,
 };
 

@@ -125,6 +125,5 @@ const struct tool_command command_group_delete_offsets = {
                      {"--dry-run", 0, NULL, "show what would happen, and change nothing"}),
     .examples = TOOL_EXAMPLES("flotilla group delete-offsets billing -t orders"),
     .positionals_max = 1,
-    .name_stand_ins = "",
     .run = run_group_delete_offsets,
 };

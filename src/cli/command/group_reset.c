@@ -233,6 +233,5 @@ const struct tool_command command_group_reset_offsets = {
                               "flotilla group reset-offsets billing --all-topics --shift -100",
                               "flotilla group reset-offsets billing --from-file offsets.csv"),
     .positionals_max = 1,
-    .name_stand_ins = "",
     .run = run_group_reset_offsets,
 };

@@ -35,12 +35,10 @@ struct production {
     char delay[32]; /* the value of the header deliver-after; empty: none */
     enum encoding key_encoding;
     enum encoding value_encoding;
-    bool is_input_guessed; /* from the first line */
     bool makes_tombstones;
     bool drops_partitions;
     bool drops_timestamps;
     bool has_noted_loss;
-    bool has_noted_separator;
     struct arena model_arena;
     struct arena arena; /* for one message at a time */
     struct line_reader reader;
@@ -62,18 +60,6 @@ static void send_message(struct production *production, const struct message *me
 
 /* ---- Lines and whole files ---- */
 
-/* An earlier release took the backslashes of a separator as they are. */
-static void note_typed_separator(struct production *production, struct line text)
-{
-    const char *typed = tool_take_option(production->options, "--key-separator");
-    if (!production->has_noted_separator &&
-        memmem(text.data, text.length, typed, strlen(typed)) != NULL) {
-        production->has_noted_separator = true;
-        fail_line(production, "the line is sent without a key, as a backslash in --key-separator "
-                              "begins an escape; write two for the backslash itself");
-    }
-}
-
 /* Returns NULL, or why the key or value does not fit its encoding or schema. */
 static const char *send_text(struct production *production, struct line text)
 {
@@ -86,8 +72,6 @@ static const char *send_text(struct production *production, struct line text)
         message.key = (struct message_bytes){text.data, (size_t)(at - text.data)};
         text = (struct line){at + separator.length,
                              text.length - message.key.length - separator.length};
-    } else if (separator.data != NULL) {
-        note_typed_separator(production, text);
     }
     text = production->value_encoding != ENCODING_TEXT ? line_trimmed(text) : text;
     if (text.length > 0 || !production->makes_tombstones) {
@@ -105,14 +89,6 @@ static const char *send_text(struct production *production, struct line text)
     return problem;
 }
 
-/* The search spares most lines the parser. */
-static bool is_record(struct line line)
-{
-    static const char field[] = "\"offset\"";
-    return memmem(line.data, line.length, field, strlen(field)) != NULL &&
-           message_json_is_backup(line);
-}
-
 /* A blank line is no JSON, so it cannot be meant as a value with a schema. */
 static bool is_gap(const struct production *production, struct line text)
 {
@@ -127,13 +103,9 @@ static int send_texts(struct production *production)
     if (production->input == INPUT_LINES) {
         while (line_reader_next(&production->reader, &text)) {
             if (production->reader.number == 1 && !tool_has_flag(production->options, "--input") &&
-                is_record(text)) {
+                message_json_is_backup(text)) {
                 tool_fail("the input looks like a backup, but each line is sent as a value; "
                           "--input json restores it");
-            }
-            if (production->is_input_guessed && is_record(text)) {
-                return fail_line(production, "a record of consume -o json follows lines that were "
-                                             "sent as values; remove those, or add --input lines");
             }
             const char *problem = is_gap(production, text) ? NULL : send_text(production, text);
             if (problem != NULL) {
@@ -384,8 +356,6 @@ static int read_options(struct production *production)
     production->drops_timestamps = model->timestamp_ms != MESSAGE_NOW;
     if (is_tombstone || tool_has_flag(options, "--value")) {
         production->input = INPUT_NONE;
-    } else if (model->topic == NULL && options->json && !tool_has_flag(options, "--input")) {
-        production->input = INPUT_JSON;
     }
     if (model->topic == NULL ? production->input != INPUT_JSON
                              : *model->topic == 0 || strlen(model->topic) > TOPIC_BYTES_MAX) {
@@ -400,28 +370,6 @@ static int read_options(struct production *production)
 }
 
 /* ---- The command ---- */
-
-/* With -o json, the output of consume is taken for records, also when it was indented or made an
- * array.  Any other line is a value, JSON or not. */
-static void recognize_input(struct production *production)
-{
-    struct line line;
-    struct message message;
-    char error[MESSAGE_ERROR_BYTES];
-    if (production->input != INPUT_LINES || tool_has_flag(production->options, "--input") ||
-        !production->options->json || !line_reader_peek_text(&production->reader, &line)) {
-        return;
-    }
-    production->is_input_guessed = true;
-    bool may_go_on = *line.data == '[' || (*line.data == '{' && line.length == 1);
-    if (may_go_on ? json_stream_peek(&production->reader, &line) && message_json_is_backup(line)
-                  : message_json_is_backup(line)) {
-        production->input = INPUT_JSON;
-    } else if (may_go_on || message_from_json(&message, line, &production->arena, error)) {
-        tool_fail("each line is sent as a value, as the first is no record of consume -o json; "
-                  "--input json or --input lines decides");
-    }
-}
 
 static const char *cause_of_loss(const struct production *production)
 {
@@ -508,7 +456,6 @@ static int produce(struct production *production)
     if (production->reader.error != NULL) {
         return tool_fail("%s: %s", production->reader.name, production->reader.error);
     }
-    recognize_input(production);
     if (!delivery_begin(&production->delivery, production->options, production->acks,
                         production->codec)) {
         return TOOL_FAILED;
@@ -583,6 +530,5 @@ const struct tool_command command_produce = {
                       "flotilla produce pictures -i whole -f cat.png",
                       "flotilla produce orders -i json < orders.jsonl"),
     .positionals_max = 1,
-    .name_stand_ins = "--input --output",
     .run = run_produce,
 };

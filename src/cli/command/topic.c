@@ -234,7 +234,6 @@ const struct tool_command command_topic_create = {
     .examples = TOOL_EXAMPLES("flotilla topic create orders -p 3 -r 3 -c retention.ms=7d",
                               "flotilla topic create logs.web logs.mail"),
     .positionals_max = TOOL_ANY_COUNT,
-    .name_stand_ins = "",
     .run = run_topic_create,
 };
 
@@ -251,6 +250,5 @@ const struct tool_command command_topic_delete = {
     .examples =
         TOOL_EXAMPLES("flotilla topic delete orders", "flotilla topic delete -r 'test-.*' --yes"),
     .positionals_max = TOOL_ANY_COUNT,
-    .name_stand_ins = "",
     .run = run_topic_delete,
 };

@@ -307,6 +307,5 @@ const struct tool_command command_topic_reassign = {
                               "flotilla topic reassign orders -r 3 --wait",
                               "flotilla topic reassign --list"),
     .positionals_max = 1,
-    .name_stand_ins = "--list",
     .run = run_topic_reassign,
 };

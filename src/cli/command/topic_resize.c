@@ -168,7 +168,6 @@ const struct tool_command command_topic_add_partitions = {
                             {"--dry-run", 0, NULL, "show what would happen, and change nothing"}),
     .examples = TOOL_EXAMPLES("flotilla topic add-partitions orders -n 2"),
     .positionals_max = 1,
-    .name_stand_ins = "",
     .run = run_topic_add_partitions,
 };
 
@@ -187,6 +186,5 @@ const struct tool_command command_topic_trim = {
     .examples = TOOL_EXAMPLES("flotilla topic trim orders -p 0 --before 1000",
                               "flotilla topic trim orders --before 7d --dry-run"),
     .positionals_max = 1,
-    .name_stand_ins = "",
     .run = run_topic_trim,
 };

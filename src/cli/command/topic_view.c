@@ -407,6 +407,5 @@ const struct tool_command command_topic_describe = {
     .examples = TOOL_EXAMPLES("flotilla topic describe orders",
                               "flotilla topic describe --under-replicated"),
     .positionals_max = TOOL_ANY_COUNT,
-    .name_stand_ins = "--under-replicated --leaderless",
     .run = run_topic_describe,
 };

@@ -9,7 +9,6 @@
 #include "cli/tool/help.h"
 #include "help/suggestion.h"
 
-#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,9 +20,6 @@ struct reader {
     const char *const *end;
     size_t capacity; /* of the line's arguments */
     int positional_count;
-    const char *doubtful;   /* a name that begins with a hyphen, or NULL */
-    bool takes_hyphen_name; /* even where its letters could be options */
-    bool has_odd_value;     /* the rest of a word does not suit the option of its letter */
 };
 
 __attribute__((format(printf, 2, 3))) static bool refuse(struct reader *reader, const char *format,
@@ -110,13 +106,6 @@ static bool take_word(struct reader *reader, const char *word)
         return refuse(reader, "'%.100s' is one argument too many; usage: flotilla %s %s", word,
                       help_words(line->command).text, line->command->usage);
     }
-    bool is_second_name = reader->positional_count > 1 &&
-                          line->command->positionals_max == TOOL_ANY_COUNT &&
-                          strchr(word, '=') == NULL;
-    if (is_second_name && reader->doubtful != NULL) {
-        return refuse(reader, "unknown option %.100s; write -- before such a name",
-                      reader->doubtful);
-    }
     add_argument(reader, NULL, word);
     return true;
 }
@@ -200,47 +189,8 @@ static bool take_long(struct reader *reader, const char *word)
                        : refuse_option(reader, word, length);
 }
 
-/* Returns true for the plain forms -e and -p3, and for a word with an address or a config. */
-static bool is_surely_option(const struct reader *reader, const char *word)
-{
-    return find_option(reader, word + 1, 1) != NULL &&
-           (word[2 + strspn(word + 2, "0123456789")] == 0 || strpbrk(word, "=:/") != NULL ||
-            strcmp(word, "-ojson") == 0);
-}
-
-/* Returns whether a word stands in a list with blanks or bars between its items. */
-static bool is_listed(const char *list, const char *word)
-{
-    while (*list != 0) {
-        size_t length = strcspn(list, " |");
-        if (strncmp(list, word, length) == 0 && word[length] == 0) {
-            return true;
-        }
-        list += length + (list[length] != 0);
-    }
-    return false;
-}
-
-static bool suits(const struct tool_option *row, const char *value)
-{
-    if (strchr(row->value, '|') != NULL) {
-        return is_listed(row->value, value);
-    }
-    bool takes_number = row->value[0] == 'N' && !isalpha((unsigned char)row->value[1]);
-    return !takes_number || !isalpha((unsigned char)*value);
-}
-
 static bool take_letters(struct reader *reader, const char *word)
 {
-    const struct tool_command *command = reader->line->command;
-    bool lacks_name =
-        command != NULL && command->positionals_max > 0 && reader->positional_count == 0;
-    if (lacks_name &&
-        (reader->takes_hyphen_name ? !is_surely_option(reader, word)
-                                   : word[2] != 0 && find_option(reader, word + 1, 1) == NULL)) {
-        reader->doubtful = word;
-        return take_word(reader, word);
-    }
     for (const char *at = word + 1; *at != 0; at++) {
         const struct tool_option *row = find_option(reader, at, 1);
         if (row == NULL) {
@@ -248,7 +198,6 @@ static bool take_letters(struct reader *reader, const char *word)
         }
         if (row->value != NULL) {
             const char *value = at[1] == '=' && at[2] != 0 ? at + 2 : at + 1;
-            reader->has_odd_value = reader->has_odd_value || (*value != 0 && !suits(row, value));
             return take_option(reader, row, *value != 0 ? value : NULL);
         }
         take_option(reader, row, NULL);
@@ -258,60 +207,27 @@ static bool take_letters(struct reader *reader, const char *word)
 
 /* ---- The line ---- */
 
-static bool read_words(struct reader *reader, struct command_line *line)
+bool command_line_read(struct command_line *line, const struct tool_command *const *commands,
+                       int count, const char *const *words)
 {
+    struct reader reader = {
+        .line = line, .commands = commands, .next = words, .end = words + count};
     bool takes_options = true;
     bool is_good = true;
     *line = (struct command_line){0};
-    reader->line = line;
-    while (reader->next < reader->end) {
-        const char *word = *reader->next++;
+    while (reader.next < reader.end) {
+        const char *word = *reader.next++;
         if (!is_good) { /* a wrong line still gets the help that it asks for */
             if (strcmp(word, "--help") == 0 || strcmp(word, "-h") == 0) {
                 line->shared[SHARED_HELP] = "true";
             }
         } else if (!takes_options || word[0] != '-' || word[1] == 0) {
-            is_good = take_word(reader, word);
+            is_good = take_word(&reader, word);
         } else if (strcmp(word, "--") == 0) {
             takes_options = false;
         } else {
-            is_good = word[1] == '-' ? take_long(reader, word) : take_letters(reader, word);
+            is_good = word[1] == '-' ? take_long(&reader, word) : take_letters(&reader, word);
         }
-    }
-    return is_good;
-}
-
-/* Returns whether a line has its command's name, or an option that stands in for the name. */
-static bool is_named(const struct command_line *line)
-{
-    const char *stand_ins = line->command->name_stand_ins;
-    for (int i = 0; i < line->argument_count; i++) {
-        const char *option = line->arguments[i].option;
-        if (option == NULL || is_listed(stand_ins, option)) {
-            return true;
-        }
-    }
-    return line->shared[SHARED_OUTPUT] != NULL && is_listed(stand_ins, "--output");
-}
-
-bool command_line_read(struct command_line *line, const struct tool_command *const *commands,
-                       int count, const char *const *words)
-{
-    const struct reader start = {.commands = commands, .next = words, .end = words + count};
-    struct reader first = start;
-    bool is_good = read_words(&first, line);
-    if (line->command != NULL && line->command->name_stand_ins != NULL &&
-        (!is_good || first.has_odd_value || !is_named(line))) {
-        struct reader second = start;
-        struct command_line other;
-        second.takes_hyphen_name = true;
-        if (read_words(&second, &other) && second.doubtful != NULL) {
-            command_line_free(line);
-            *line = other;
-            line->ambiguous_name = is_good && !first.has_odd_value ? second.doubtful : NULL;
-            return true;
-        }
-        command_line_free(&other);
     }
     return is_good || (line->command != NULL && line->shared[SHARED_HELP] != NULL);
 }

@@ -3,10 +3,8 @@
  * command_line.h -- reads the tool's arguments by the tables of commands and options.
  *
  * An option is written as --name VALUE, --name=VALUE, -n VALUE or -nVALUE, and letters may be
- * joined, as in -en5.  Shared options may stand before the command.  No option follows "--".
- *
- * The name of a topic or group may begin with a hyphen.  A word such as -orders is that name when
- * the line makes no sense with the word as options.
+ * joined, as in -en5.  Shared options may stand before the command.  No option follows "--",
+ * so a name that begins with a hyphen stands there.
  */
 #ifndef CLI_TOOL_COMMAND_LINE_H
 #define CLI_TOOL_COMMAND_LINE_H
@@ -16,7 +14,6 @@
 struct command_line {
     const struct tool_command *command; /* NULL: the words end before a command is complete */
     const char *group;                  /* the first word of the command, or NULL */
-    const char *ambiguous_name; /* also valid as options of a line that lacks its name; or NULL */
     bool asks_version;
     const char *shared[SHARED_COUNT];
     struct tool_argument *arguments;

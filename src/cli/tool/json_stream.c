@@ -7,7 +7,6 @@
 #include <string.h>
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
-#define PEEK_BYTES_MAX (LINE_BYTES_MAX / 2) /* so that a peek never meets the reader's limit */
 
 /* The state after some bytes of JSON. */
 struct nesting {
@@ -39,7 +38,6 @@ static bool is_blank(char byte)
 
 struct scan {
     struct json_stream *stream;
-    bool peeks;
     size_t passed; /* of the reader's unread bytes */
 };
 
@@ -48,7 +46,7 @@ static bool has_bytes(const struct scan *scan, size_t count)
 {
     struct line_reader *reader = scan->stream->reader;
     while (reader->end - reader->start < scan->passed + count) {
-        if ((scan->peeks && scan->passed > PEEK_BYTES_MAX) || !line_reader_fill(reader)) {
+        if (!line_reader_fill(reader)) {
             return false;
         }
     }
@@ -62,10 +60,8 @@ static const char *next_bytes(const struct scan *scan)
 
 static void consume_passed(struct scan *scan)
 {
-    if (!scan->peeks) {
-        scan->stream->reader->start += scan->passed;
-        scan->passed = 0;
-    }
+    scan->stream->reader->start += scan->passed;
+    scan->passed = 0;
 }
 
 /* Passes all that stands between objects.  Returns false at the end of the input. */
@@ -123,16 +119,6 @@ bool json_stream_next(struct json_stream *stream, struct line *text)
         reader->error = "the text is UTF-16; save it as UTF-8";
     }
     return reader->error == NULL;
-}
-
-bool json_stream_peek(struct line_reader *reader, struct line *text)
-{
-    struct scan scan = {.stream = &(struct json_stream){.reader = reader}, .peeks = true};
-    if (!pass_gap(&scan)) {
-        return false;
-    }
-    *text = pass_text(&scan);
-    return true;
 }
 
 /* ---- Members ---- */

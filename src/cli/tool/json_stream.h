@@ -22,8 +22,6 @@ struct json_stream {
 /* Gives the next object, or the rest of a line that begins none.  Returns false at the end, or with
  * the reader's error. */
 bool json_stream_next(struct json_stream *stream, struct line *text);
-/* Gives the first text, but leaves all input unread and the reader without a new error. */
-bool json_stream_peek(struct line_reader *reader, struct line *text);
 
 /* Returns the value of a member as it is written, without the blanks between its parts.
  * Numbers so keep their digits.  object must be valid JSON.  The data is NULL for a missing member.

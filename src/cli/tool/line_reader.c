@@ -115,17 +115,6 @@ bool line_reader_next_text(struct line_reader *reader, struct line *line)
     return false;
 }
 
-bool line_reader_peek_text(struct line_reader *reader, struct line *line)
-{
-    for (size_t passed = 0; find_line(reader, &passed, line);) {
-        *line = line_trimmed(*line);
-        if (line->length > 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool line_reader_rest(struct line_reader *reader, struct line *line)
 {
     while (line_reader_fill(reader)) {

@@ -41,8 +41,6 @@ void line_reader_close(struct line_reader *reader);
 bool line_reader_next(struct line_reader *reader, struct line *line);
 /* Gives the next line that is not blank, without a byte order mark and the blanks around it. */
 bool line_reader_next_text(struct line_reader *reader, struct line *line);
-/* Gives the same line, but leaves all input unread. */
-bool line_reader_peek_text(struct line_reader *reader, struct line *line);
 /* Gives all remaining bytes, even none. */
 bool line_reader_rest(struct line_reader *reader, struct line *line);
 /* Adds to the unread bytes, which may move. */

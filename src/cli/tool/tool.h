@@ -95,9 +95,6 @@ struct tool_command {
     const struct tool_option *options; /* TOOL_OPTIONS(), or NULL */
     const char *const *examples;       /* TOOL_EXAMPLES(), or NULL */
     int positionals_max;
-    /* For a command that needs the name of a topic or group: the options with which it needs none,
-     * separated by blanks, or "".  NULL for other commands. */
-    const char *name_stand_ins;
     bool is_local; /* works on files alone, so it must not ask for a password */
     int (*run)(const struct tool_options *options);
 };

@@ -60,9 +60,8 @@ static void try_stream(char *text, size_t length, struct arena *arena)
     struct line_reader reader = {.buffer = text, .end = length, .has_ended = true};
     struct json_stream stream = {.reader = &reader};
     struct line piece;
-    bool has_any = json_stream_peek(&reader, &piece);
     while (json_stream_next(&stream, &piece)) {
-        ensure(has_any && piece.length > 0 && piece.data + piece.length == text + reader.start);
+        ensure(piece.length > 0 && piece.data + piece.length == text + reader.start);
         ensure(json_stream_member(piece, "value", arena).length <= piece.length);
     }
     ensure(reader.error != NULL || reader.start == length);
@@ -89,7 +88,6 @@ static void try_command_line(char *text, struct arena *arena)
         .alias = "ls",
         .usage = "",
         .positionals_max = 4,
-        .name_stand_ins = "--yes",
         .options = TOOL_OPTIONS({"--key", 'k', "K", ""}, {"--yes", 'y', NULL, ""})};
     const struct tool_command *const commands[] = {&command, NULL};
     const char *words[WORDS_MAX];

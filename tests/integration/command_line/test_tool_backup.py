@@ -42,7 +42,7 @@ def test_every_part_of_a_record_comes_back(sh):
         producer.produce("source", value, key, number % 3, timestamp=timestamp, headers=headers)
         wanted[number % 3, number // 3] = (timestamp, key, value, headers)
     assert producer.flush(PATIENCE_SECONDS) == 0
-    sh("flotilla consume source -e -o json | flotilla produce copy -o json")
+    sh("flotilla consume source -e -o json | flotilla produce copy -i json")
     assert read(sh, "copy", 3, len(wanted)) == wanted
     for words in ("-v", "-o json", "-F %k%v%h"):
         shown = sh.terminal(f"flotilla consume copy -e {words}")
@@ -53,18 +53,17 @@ def test_every_part_of_a_record_comes_back(sh):
 def test_a_backup_survives_an_editor_and_returns_to_its_topics(sh):
     sh("flotilla topic create a b; flotilla produce a -v 1; flotilla produce b -v 2")
     saved = "\ufeff\r\n" + sh("flotilla consume a,b -e -o json").replace("\n", " \r\n\r\n").rstrip()
-    sh("flotilla produce -o json", saved)
+    sh("flotilla produce -i json", saved)
     assert sh("flotilla consume a -e; flotilla consume b -e") == "1\n1\n2\n2\n"
-    sh("flotilla produce a -o json", saved)
+    sh("flotilla produce a -i json", saved)
     assert sorted(sh("flotilla consume a -l2").split()) == ["1", "2"]
 
 
 def test_other_lines_stay_values_with_json_output(sh):
     lines = '\n{"key":"a","value":"b"}\nplain\n'
     assert json.loads(sh("flotilla produce plain -o json", lines)) == {"topic": "plain", "acknowledged": 3, "failed": 0}
-    sh("flotilla produce plain -o json -i lines", RECORD)
+    assert "--input json restores it" in sh.run(f"echo '{RECORD}' | flotilla produce plain -o json").stderr
     assert sh("flotilla consume plain -e") == f"{lines}{RECORD}\n"
-    assert "--input lines" in sh.refusal(f"(echo '# Monday'; echo '{RECORD}') | flotilla produce plain -o json")
 
 
 @pytest.mark.parametrize(("content", "message"), [
@@ -76,14 +75,14 @@ def test_other_lines_stay_values_with_json_output(sh):
 def test_a_damaged_file_restores_nothing(sh, topic_name, content, message):
     (sh.directory / "damaged").write_bytes(content)
     sh(f"flotilla topic create {topic_name}")
-    assert message in sh.refusal(f"flotilla produce {topic_name} -o json < damaged")
+    assert message in sh.refusal(f"flotilla produce {topic_name} -i json < damaged")
     assert sh(f"flotilla consume {topic_name} -e") == ""
-    assert message in sh.refusal(f"cat damaged | flotilla produce {topic_name} -o json")
+    assert message in sh.refusal(f"cat damaged | flotilla produce {topic_name} -i json")
 
 
 def test_a_refused_record_fails_the_restore(sh):
     sh("flotilla topic create small -c max.message.bytes=10")
-    assert "max.message.bytes" in sh.refusal(f"echo '{RECORD}' | flotilla produce small -o json")
+    assert "max.message.bytes" in sh.refusal(f"echo '{RECORD}' | flotilla produce small -i json")
 
 
 def test_the_timestamp_0_and_zero_bytes_in_keys_of_headers_come_back(sh):
@@ -106,7 +105,7 @@ def test_a_backup_that_was_indented_or_made_an_array_is_restored(sh):
     record = {"key": "k", "value": "]}", "topic": "t", "timestamp": -1, "headers": []}
     sh("flotilla topic create shapes")
     for text in (2 * json.dumps(record, indent=2), json.dumps([record, record], indent=2), json.dumps([record])):
-        sh("flotilla produce shapes -o json", text)
+        sh("flotilla produce shapes -i json", text)
     sh("flotilla produce shapes -i json", '{"value": {"price": 1.10,\n "tags": ["a b"]}}')
     assert sh("flotilla consume shapes -e") == 5 * "]}\n" + '{"price":1.10,"tags":["a b"]}\n'
 
@@ -124,10 +123,6 @@ def test_a_restore_warns_of_retention_and_of_lost_bytes(sh):
     assert "retention.ms" in warnings("made.by.the.restore", old, "cat old |")
     assert warnings("lasting", old | {"key": "(not UTF-8)"}) == "1 message acknowledged\n"
     assert "has lost" in warnings("lasting", {"value": "(not UTF-8)"})
-
-
-def test_a_separator_that_stands_in_a_line_as_it_was_typed_gets_a_note(sh):
-    assert "without a key" in sh.run(r"flotilla produce separated -K '\t' --acks 1", r"a\tb").stderr
 
 
 def test_a_record_that_fits_only_when_compressed_gets_a_hint(sh):

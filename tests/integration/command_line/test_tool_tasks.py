@@ -96,7 +96,7 @@ def test_04_07_records_and_sizes(sh):
 
 
 def test_08_trim(sh):
-    sh("flotilla topic create cut -p 2; flotilla consume ten -e -o json | flotilla produce cut -o json")
+    sh("flotilla topic create cut -p 2; flotilla consume ten -e -o json | flotilla produce cut -i json")
     assert "would delete 5 records" in sh("flotilla topic trim cut --before end --dry-run")
     assert "nothing was changed" in sh.refusal("flotilla topic trim cut --before 6")
     sh.refusal("flotilla topic trim cut -p '' --before end", 2)
@@ -346,8 +346,8 @@ def test_30_watch(sh):
 
 def test_31_back_up_and_restore(sh):
     sh("flotilla consume ten -e -o json > ten.jsonl")
-    assert "flotilla topic create again -p 2" in sh.refusal("flotilla produce again -o json < ten.jsonl")
-    sh("flotilla topic create again -p 2; flotilla produce again -o json < ten.jsonl")
+    assert "flotilla topic create again -p 2" in sh.refusal("flotilla produce again -i json < ten.jsonl")
+    sh("flotilla topic create again -p 2; flotilla produce again -i json < ten.jsonl")
     assert sh("flotilla consume again -l99 -F '%p %o %T %v'") == sh("flotilla consume ten -l99 -F '%p %o %T %v'")
 
 
@@ -403,10 +403,11 @@ def test_an_option_becomes_no_topic_when_the_name_is_missing(make_cluster):
     cluster = make_cluster(size=1, tls=False).start()
     for words in (["produce", "-zlz4", "-v", "order"], ["topic", "create", "-Pprod"]):
         done = cluster.tool(*words, check=False)
-        assert done.returncode == 2 and "write -- before it" in done.stderr
+        assert done.returncode == 2
     assert cluster.tool("topic", "list", "-q").stdout == ""
-    cluster.tool("topic", "create", "-zlz4")
-    cluster.tool("produce", "-zlz4", "-v", "order")
+    cluster.tool("topic", "create", "--", "-zlz4")
+    cluster.tool("produce", "-v", "order", "--", "-zlz4")
+    assert cluster.tool("consume", "--exit", "--", "-zlz4").stdout == "order\n"
 
 
 def test_every_broker_names_its_apis(shared_cluster):

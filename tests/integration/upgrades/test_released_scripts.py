@@ -1,4 +1,4 @@
-"""The scripts of every release go on working: each recorded line keeps its exit status and the shape of its output."""
+"""The scripts of the release before go on working: each recorded line keeps its exit status and the shape of its output."""
 import json
 import re
 
@@ -6,11 +6,8 @@ import pytest
 
 from released_scripts import RELEASED, fits, is_kept, scene
 
-# Patterns of the lines on which two releases disagree. docs/internals/design/earlier-builds.md names each with its reason.
-CHANGED = {
-    "676a48f": [r"--key-separator '\\t'", "group describe held -o json$", "group describe nosuch", "cert --directory certs"],
-    "8b637c7": ["group describe held .*awk"],
-}
+# Patterns of the lines that this build treats differently. CHANGELOG.md names each with the step to take.
+CHANGED = {"434a3d1": []}
 
 
 @pytest.mark.parametrize("release", sorted(path.stem.removeprefix("scripts-") for path in RELEASED.glob("scripts-*")))

@@ -166,8 +166,6 @@ static void objects_are_found_in_any_layout(void **state)
     struct line_reader reader = reader_of(text);
     struct json_stream stream = {.reader = &reader};
     struct line piece;
-    assert_true(json_stream_peek(&reader, &piece));
-    assert_int_equal(piece.length, strlen(pieces[0].text));
     for (size_t i = 0; i < COUNT(pieces); i++) {
         assert_true(json_stream_next(&stream, &piece));
         assert_int_equal(piece.length, strlen(pieces[i].text));
@@ -226,10 +224,11 @@ static void values_are_not_taken_for_options(void **state)
         .positionals_max = 2,
         .options = TOOL_OPTIONS({"--key", 'k', "K", ""}, {"--yes", 'y', NULL, ""})};
     const struct tool_command *const commands[] = {&command, NULL};
-    static const char *const good[] = {"-bhost", "do",        "-name", "-k",
-                                       "--yes",  "--key=a=b", "--",    "-y"};
-    static const char *const values[] = {"-name", "--yes", "a=b", "-y"};
-    static const char *const wrong[] = {"--yes=no", "-k", "-yz", "--ye", "--password=secret"};
+    static const char *const good[] = {"-bhost", "do",        "name", "-k",
+                                       "--yes",  "--key=a=b", "--",   "-y"};
+    static const char *const values[] = {"name", "--yes", "a=b", "-y"};
+    static const char *const wrong[] = {"--yes=no", "-k",   "-yz",
+                                        "-name",    "--ye", "--password=secret"};
     struct command_line line;
     assert_true(command_line_read(&line, commands, COUNT(good), good));
     assert_string_equal(line.shared[SHARED_BROKERS], "host");
@@ -242,38 +241,6 @@ static void values_are_not_taken_for_options(void **state)
         const char *const words[] = {"do", wrong[i]};
         assert_false(command_line_read(&line, commands, 2, words));
         assert_null(strstr(line.error, "secret"));
-        command_line_free(&line);
-    }
-}
-
-static void a_word_is_a_name_where_it_makes_no_sense_as_options(void **state)
-{
-    (void)state;
-    const struct tool_command command = {.group = "do",
-                                         .name = "",
-                                         .usage = "",
-                                         .positionals_max = 1,
-                                         .name_stand_ins = "--all --output",
-                                         .options = TOOL_OPTIONS({"--part", 'p', "N", ""},
-                                                                 {"--all", 'a', NULL, ""},
-                                                                 {"--file", 'f', "FILE", ""})};
-    const struct tool_command *const commands[] = {&command, NULL};
-    static const struct {
-        const char *words[3];
-        const char *name;
-    } lines[] = {{{"do", "-prod", "-ojson"}, "-prod"}, {{"do", "-orders", "-p3"}, "-orders"},
-                 {{"do", "-foo", "-p3"}, "-foo"},      {{"do", "-x", "-p3"}, "-x"},
-                 {{"do", "-hello", "-p3"}, "-hello"},  {{"do", "-foo", "name"}, "name"},
-                 {{"do", "-foo", "-ojson"}, NULL},     {{"do", "-foo", "-a"}, NULL},
-                 {{"do", "-p3", "-bhost:1"}, NULL}};
-    for (size_t i = 0; i < COUNT(lines); i++) {
-        struct command_line line;
-        assert_true(command_line_read(&line, commands, 3, lines[i].words));
-        const char *name =
-            tool_positional(&(struct tool_options){.arguments = line.arguments,
-                                                   .argument_count = line.argument_count},
-                            0);
-        assert_string_equal(name != NULL ? name : "", lines[i].name != NULL ? lines[i].name : "");
         command_line_free(&line);
     }
 }
@@ -346,7 +313,6 @@ int main(void)
         cmocka_unit_test(a_mistyped_profile_is_refused),
         cmocka_unit_test(a_cut_assignment_has_no_partitions),
         cmocka_unit_test(values_are_not_taken_for_options),
-        cmocka_unit_test(a_word_is_a_name_where_it_makes_no_sense_as_options),
         cmocka_unit_test(the_source_of_an_import_gets_no_login_of_the_environment),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
