@@ -16,7 +16,7 @@
 /* SurveyBroker and ClaimArchive send the numbers: append only. */
 enum archive_ownership {
     ARCHIVE_UNPROVEN,  /* the archive has not responded, or a new claim has no marker yet */
-    ARCHIVE_UNCLAIMED, /* there is no claim and no marker, as below feature level 9 */
+    ARCHIVE_UNCLAIMED, /* there is no claim and no marker yet */
     ARCHIVE_OWNED,
     ARCHIVE_FENCED,   /* the archive has a newer marker, which this cluster does not know */
     ARCHIVE_REPLACED, /* the archive lacks this cluster's marker: it is empty, older or another */

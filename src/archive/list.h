@@ -39,7 +39,7 @@ struct archive_list {
 enum archive_note_kind {
     ARCHIVE_NOTE_RESET = 1,   /* makes the list, or empties it */
     ARCHIVE_NOTE_OBJECT,      /* adds an object that is in the archive */
-    ARCHIVE_NOTE_REPLACEMENT, /* of a lost object; needs CLUSTER_LEVEL_OWNERSHIP */
+    ARCHIVE_NOTE_REPLACEMENT, /* of a lost object */
 };
 
 struct archive_note {

@@ -9,7 +9,6 @@
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/memory.h"
-#include "cluster/feature.h"
 #include "cluster/state_kind.h"
 
 #include <inttypes.h>
@@ -35,8 +34,9 @@ struct backup_plan {
     const struct cluster_metadata *metadata;
     const char *excluded_topics;
     struct leftovers *leftovers;
-    struct map entries;   /* by Raft group */
-    struct buf *snapshot; /* of the metadata at the beginning of the round, as the next three */
+    struct map entries; /* by Raft group */
+    /* Four copies from the metadata at the beginning of the round: */
+    struct buf *snapshot;
     uint64_t next_group_id;
     struct topic_config defaults;
     struct backup_manifest_record_config listed_defaults[TOPIC_CONFIG_ROWS_MAX];
@@ -217,10 +217,6 @@ static void include_topics(struct backup_plan *plan)
 /* Lists the built-in defaults too, because a later release may have others. */
 static void note_defaults(struct backup_plan *plan)
 {
-    if (cluster_feature_level(plan->metadata, CLUSTER_FEATURE_FLOTILLA) <
-        CLUSTER_LEVEL_BACKUP_DEFAULTS) {
-        return;
-    }
     topic_config_clear(&plan->defaults);
     plan->defaults = cluster_topic_defaults(plan->metadata);
     plan->record.topic_defaults = plan->listed_defaults;

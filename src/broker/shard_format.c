@@ -5,7 +5,7 @@
  * Shard 0 makes the format durable in `meta` and only then tells the shards.  So an older build
  * refuses the directory before it holds anything that this build would overlook.
  *
- * Locality: shard 0; broker_shard_follow_format() on every shard.
+ * Locality: shard 0.
  */
 #include "base/memory.h"
 #include "base/trace.h"
@@ -13,7 +13,6 @@
 #include "broker/shard_parts.h"
 #include "broker/state/broker_end.h"
 #include "cluster/feature.h"
-#include "replica/write_ahead.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -21,7 +20,9 @@
 
 #define RETRY_NS 1000000000ull /* a stop waits for the next attempt */
 
-_Static_assert(DATA_FORMAT_NEWEST == CLUSTER_LEVEL_NEWEST, "each level has its format");
+_Static_assert(DATA_FORMAT_FLOOR == CLUSTER_LEVEL_FLOOR &&
+                   DATA_FORMAT_NEWEST == CLUSTER_LEVEL_NEWEST,
+               "each level has its format");
 
 struct format_work {
     struct io_work work;
@@ -32,25 +33,14 @@ struct format_work {
     bool has_warned;
 };
 
-void broker_shard_follow_format(struct broker_shard *state, uint32_t format)
-{
-    state->data_format = format;
-    if (format >= DATA_FORMAT_WRITE_AHEAD) {
-        uint64_t salt = 0;
-        io_random_secure(state->loop, &salt, sizeof salt);
-        replica_manager_begin_write_ahead(state->replicas, salt,
-                                          format >= DATA_FORMAT_LOSS_DETECTION);
-    }
-}
-
 static void follow_format(struct broker_shard *state, const void *format)
 {
-    broker_shard_follow_format(state, *(const uint32_t *)format);
+    state->data_format = *(const uint32_t *)format;
 }
 
 static void notify_shards(struct broker_shard *state, uint32_t format)
 {
-    broker_shard_follow_format(state, format);
+    state->data_format = format;
     for (uint32_t to = 1; to < state->broker->shard_count; to++) {
         shard_notify(state, to, follow_format, &format, sizeof format);
     }

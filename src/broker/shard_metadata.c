@@ -166,7 +166,7 @@ static void follow_change(struct broker_shard *state, const struct cluster_chang
         producer_ids_follow_skip(state);
         break;
     case CLUSTER_CHANGE_PRODUCER_IDS:
-        if (change->broker_id == 0) { /* a skip below feature level 7 */
+        if (change->broker_id == 0) { /* old logs have skips in this form */
             producer_ids_follow_skip(state);
         }
         break;

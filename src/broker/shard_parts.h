@@ -31,8 +31,6 @@ void broker_shard_leader_changed(struct broker_shard *state, uint64_t raft_group
 
 /* shard_format.c: raises the format of the data directory if the feature level is ahead of it. */
 void broker_shard_follow_level(struct broker_shard *state);
-/* Lets the shard write a format, which is durable in `meta`. */
-void broker_shard_follow_format(struct broker_shard *state, uint32_t format);
 
 /* shard_end.c */
 struct shard_end *shard_end_new(struct broker_shard *state);

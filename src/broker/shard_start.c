@@ -137,7 +137,9 @@ void broker_shard_run(struct shard *shard)
 {
     struct broker_shard *state = shard_owner(shard);
     trace_set_shard((int)broker_shard_id(state));
-    broker_shard_follow_format(state, state->data_format);
+    uint64_t salt = 0;
+    io_random_secure(state->loop, &salt, sizeof salt);
+    replica_manager_begin_write_ahead(state->replicas, salt);
     state->started_ms = io_wall_ms(state->loop);
     shard_services_start(state);
 }

@@ -33,6 +33,8 @@
 
 #include <string.h>
 
+#define FIRST_FOUNDING_ID_VERSION 5 /* of BrokerRegistered */
+
 /* Marks a record that no longer applies.  The record itself is valid, so this returns true. */
 static bool refuse(struct cluster_change *change, enum wire_error error)
 {
@@ -95,8 +97,7 @@ static bool read_broker(struct cluster_broker *broker, struct uuid *cluster_id,
         return false;
     }
     *cluster_id = record.cluster_id;
-    *founding_id = version >= CLUSTER_RECORD_BROKER_FOUNDING_ID_VERSION ? record.founding_id
-                                                                        : record.cluster_id;
+    *founding_id = version >= FIRST_FOUNDING_ID_VERSION ? record.founding_id : record.cluster_id;
     *broker = (struct cluster_broker){
         .id = record.broker_id,
         .incarnation = record.incarnation,

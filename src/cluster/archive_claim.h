@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * archive_claim.h -- the cluster's newest claim on its archive, from feature level 9 on.
+ * archive_claim.h -- the cluster's newest claim on its archive.
  *
  * The controller commits a claim before it stores the claim's marker (archive/claim.h).  So the
  * metadata knows every marker of its own history, and none that a copy of the cluster stores.

@@ -40,7 +40,6 @@
 #define CLUSTER_PARTITIONS_MAX 1000000           /* of all topics */
 #define CLUSTER_BROKERS_MAX 1000                 /* in stored metadata */
 #define CLUSTER_BROKERS_ADMITTED_MAX 128
-#define CLUSTER_BROKERS_WITHOUT_OBSERVERS_MAX 16 /* below CLUSTER_LEVEL_BALANCE */
 #define CLUSTER_DIRECTORY_STARTS_MAX 16
 #define CLUSTER_PRODUCER_IDS_PER_BLOCK_MAX 1000000
 #define CLUSTER_ENDPOINTS_MAX 32 /* of one broker */
@@ -130,7 +129,7 @@ struct cluster_partition {
     uint32_t replicas[CLUSTER_REPLICAS_MAX];   /* broker ids; the first is the preferred leader */
     uint32_t placements[CLUSTER_REPLICAS_MAX]; /* of replicas; Invariant: <= assignment_version */
     uint8_t states[CLUSTER_REPLICAS_MAX];      /* of replicas: enum cluster_replica_state */
-    bool is_explicit; /* an operator has chosen the replicas; known from CLUSTER_LEVEL_BALANCE on */
+    bool is_explicit;                          /* an operator has chosen the replicas */
     bool has_lost_founder; /* a founding replica has left the list, so the group has had a leader */
 };
 
@@ -228,7 +227,7 @@ bool cluster_broker_has_joined(const struct cluster_metadata *metadata, uint32_t
  * cluster's name. */
 struct uuid cluster_metadata_id(const struct cluster_metadata *metadata);
 /* Returns an id that is random even if the operator chose the cluster id.  It equals the cluster id
- * in a cluster that was founded below CLUSTER_LEVEL_FOUNDING_ID. */
+ * in an old cluster whose first registration has stored no such id. */
 struct uuid cluster_founding_id(const struct cluster_metadata *metadata);
 /* Returns the dynamic configs (dynamic_config.h) of one broker, or with id 0 those of all brokers.
  */
@@ -480,12 +479,10 @@ void cluster_plan_forbid_returns(const struct cluster_metadata *metadata,
                                  struct wire_writer *record);
 
 /* Skips count producer ids, or as many of them as one record can. */
-void cluster_plan_skip_producer_ids(const struct cluster_metadata *metadata, uint64_t count,
-                                    struct wire_writer *record);
+void cluster_plan_skip_producer_ids(uint64_t count, struct wire_writer *record);
 /* Writes the first record after the controller group may have lost records.  Brokers delete the
  * replicas of skipped group ids. */
-void cluster_plan_skip_ids(const struct cluster_metadata *metadata, bool skips_group_ids,
-                           uint64_t random, struct wire_writer *record);
+void cluster_plan_skip_ids(bool skips_group_ids, uint64_t random, struct wire_writer *record);
 void cluster_plan_allocate_producer_ids(const struct cluster_metadata *metadata, uint32_t broker_id,
                                         int32_t count, struct wire_writer *record,
                                         struct cluster_problem *problem);

@@ -10,15 +10,11 @@
 
 /* Clients interpret the levels of Kafka's metadata.version, so our formats have their own name. */
 const struct cluster_feature_row cluster_feature_table[CLUSTER_FEATURES] = {
-    [CLUSTER_FEATURE_FLOTILLA] = {"flotilla.version", CLUSTER_LEVEL_FIRST, CLUSTER_LEVEL_NEWEST, 0},
-    [CLUSTER_FEATURE_GROUP] = {"group.version", 0, CLUSTER_GROUP_CONSUMER_PROTOCOL,
-                               CLUSTER_LEVEL_TRANSACTIONS},
-    [CLUSTER_FEATURE_TRANSACTION] = {"transaction.version", 0, CLUSTER_TRANSACTIONS_V2,
-                                     CLUSTER_LEVEL_TRANSACTIONS},
-    [CLUSTER_FEATURE_SHARE] = {"share.version", 0, CLUSTER_SHARE_DEAD_LETTERS,
-                               CLUSTER_LEVEL_QUEUES},
-    [CLUSTER_FEATURE_STREAMS] = {"streams.version", 0, CLUSTER_STREAMS_GROUPS,
-                                 CLUSTER_LEVEL_QUEUES},
+    [CLUSTER_FEATURE_FLOTILLA] = {"flotilla.version", CLUSTER_LEVEL_FLOOR, CLUSTER_LEVEL_NEWEST},
+    [CLUSTER_FEATURE_GROUP] = {"group.version", 0, CLUSTER_GROUP_CONSUMER_PROTOCOL},
+    [CLUSTER_FEATURE_TRANSACTION] = {"transaction.version", 0, CLUSTER_TRANSACTIONS_V2},
+    [CLUSTER_FEATURE_SHARE] = {"share.version", 0, CLUSTER_SHARE_DEAD_LETTERS},
+    [CLUSTER_FEATURE_STREAMS] = {"streams.version", 0, CLUSTER_STREAMS_GROUPS},
 };
 
 enum cluster_feature cluster_feature_find(struct wire_string name)
@@ -33,9 +29,15 @@ enum cluster_feature cluster_feature_find(struct wire_string name)
 
 int16_t cluster_feature_level(const struct cluster_metadata *metadata, enum cluster_feature feature)
 {
-    if (metadata->raised_levels[feature] == 0) {
+    if (metadata->raised_levels[feature] < cluster_feature_table[feature].level_min) {
         return cluster_feature_table[feature].level_min;
     }
+    return metadata->raised_levels[feature];
+}
+
+int16_t cluster_feature_recorded_level(const struct cluster_metadata *metadata,
+                                       enum cluster_feature feature)
+{
     return metadata->raised_levels[feature];
 }
 
@@ -83,7 +85,7 @@ bool cluster_features_write_raise(const struct cluster_metadata *metadata,
     int16_t higher[CLUSTER_FEATURES] = {0};
     bool rises = false;
     for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
-        if (levels[feature] > cluster_feature_level(metadata, feature)) {
+        if (levels[feature] > metadata->raised_levels[feature]) {
             higher[feature] = levels[feature];
             rises = true;
         }
@@ -96,9 +98,6 @@ bool cluster_features_write_raise(const struct cluster_metadata *metadata,
 
 size_t features_write_snapshot(struct wire_writer *writer, const struct cluster_metadata *metadata)
 {
-    if (cluster_features_epoch(metadata) == 0) {
-        return 0; /* builds without feature levels must read this snapshot */
-    }
     size_t position = cluster_record_frame_begin(writer);
     write_record(metadata->raised_levels, metadata->first_group_id_of_level_17, writer);
     cluster_record_frame_end(writer, position);
@@ -122,7 +121,7 @@ bool features_apply(struct cluster_metadata *metadata, struct wire_cursor *curso
     }
     for (int32_t i = 0; i < record.features_count; i++) {
         enum cluster_feature feature = cluster_feature_find(record.features[i].name);
-        if (record.features[i].level > cluster_feature_level(metadata, feature)) {
+        if (record.features[i].level > metadata->raised_levels[feature]) {
             metadata->raised_levels[feature] = record.features[i].level;
         }
     }

@@ -2,9 +2,9 @@
  *
  * feature.h -- the feature levels of a cluster: which formats and messages its brokers may use.
  *
- * A cluster without a record about a feature is at the feature's lowest level.  A level rises only
- * when every broker has shown that it supports the new one, and never falls
- * (docs/internals/design/formats.md).
+ * A level rises only when every broker has shown that it supports the new one, and never falls.
+ * This build never acts below a feature's level_min, even where an old controller log has recorded
+ * a lower level or none (docs/internals/design/formats.md).
  *
  * Locality: the shard that owns the copy of the metadata.
  */
@@ -23,24 +23,8 @@ enum cluster_feature {
 };
 
 /* The levels of CLUSTER_FEATURE_FLOTILLA. */
-#define CLUSTER_LEVEL_FIRST 1
-#define CLUSTER_LEVEL_WRITE_AHEAD 2
-#define CLUSTER_LEVEL_TRANSACTIONS 2 /* and groups of the consumer protocol */
-#define CLUSTER_LEVEL_LOSS_DETECTION 3
-#define CLUSTER_LEVEL_QUEUES 4    /* share groups, streams groups and delayed messages */
-#define CLUSTER_LEVEL_ARCHIVE 5   /* mirror topics, back-ups and tiered storage */
-#define CLUSTER_LEVEL_REGISTRY 6  /* the schema registry and schema validation */
-#define CLUSTER_LEVEL_RECOVERY 7  /* a recovery skips group ids */
-#define CLUSTER_LEVEL_BALANCE 8   /* drained brokers, explicit assignments, more than 16 brokers */
-#define CLUSTER_LEVEL_OWNERSHIP 9 /* the claim on the archive */
-#define CLUSTER_LEVEL_BACKUP_DEFAULTS 10 /* a manifest has the defaults of topics */
-#define CLUSTER_LEVEL_ORIGINS 11         /* of mirrored commits and promoted topics */
-#define CLUSTER_LEVEL_SHARE_LOCKS 12     /* stored locks and outcomes of queues, share.ordering */
-#define CLUSTER_LEVEL_RECYCLING 13       /* recycled segments */
-#define CLUSTER_LEVEL_FOUNDING_ID 14     /* a random id beside a chosen cluster id */
-#define CLUSTER_LEVEL_GENERATIONS 15     /* of a data directory, one for each other broker */
-#define CLUSTER_LEVEL_WITNESSES 16       /* the same, one for each other data directory */
-#define CLUSTER_LEVEL_SAFE_DEFAULTS 17   /* see docs/internals/design/formats.md */
+#define CLUSTER_LEVEL_FLOOR 16 /* the newest level of the release before */
+#define CLUSTER_LEVEL_SAFE_DEFAULTS 17
 #define CLUSTER_LEVEL_NEWEST CLUSTER_LEVEL_SAFE_DEFAULTS
 
 /* The levels of the other features mean what they mean in Kafka. */
@@ -56,15 +40,19 @@ struct cluster_feature_row {
     const char *name;
     int16_t level_min;
     int16_t level_max;
-    int16_t formats_needed; /* the level of CLUSTER_FEATURE_FLOTILLA that turning it on needs */
 };
 
 extern const struct cluster_feature_row cluster_feature_table[CLUSTER_FEATURES];
 
 /* Returns CLUSTER_FEATURES when this build does not know the name. */
 enum cluster_feature cluster_feature_find(struct wire_string name);
+/* Returns the level at which this broker acts. */
 int16_t cluster_feature_level(const struct cluster_metadata *metadata,
                               enum cluster_feature feature);
+/* Returns the level in the controller log, or 0 without one.  In an old cluster that is below
+ * level_min, until the first broker registers with a leader of this build. */
+int16_t cluster_feature_recorded_level(const struct cluster_metadata *metadata,
+                                       enum cluster_feature feature);
 /* Returns true when the partition was created below level 17.  A broker that did not derive the
  * timestamps of batch headers from their records may then have led it. */
 bool cluster_group_predates_true_times(const struct cluster_metadata *metadata,
@@ -73,7 +61,7 @@ bool cluster_group_predates_true_times(const struct cluster_metadata *metadata,
 int64_t cluster_features_epoch(const struct cluster_metadata *metadata);
 
 /* Writes the record that raises each feature to its level.  Returns false and writes nothing when
- * no level is above the present one. */
+ * no level is above the recorded one. */
 bool cluster_features_write_raise(const struct cluster_metadata *metadata,
                                   const int16_t levels[CLUSTER_FEATURES],
                                   struct wire_writer *record);

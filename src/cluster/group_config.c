@@ -134,7 +134,7 @@ void group_config_write(struct wire_writer *writer, const struct group_config *c
 {
     struct group_config_changed_record_change changes[GROUP_CONFIG_KEYS];
     struct group_config_changed_record record = {.group_id = config->group_id, .changes = changes};
-    int16_t version = CLUSTER_RECORD_VERSION;
+    int16_t version = CLUSTER_RECORD_GROUP_CONFIG_VERSION;
     for (enum group_config_key key = 0; key < GROUP_CONFIG_KEYS; key++) {
         if (!(is_named != NULL ? is_named : config->is_set)[key]) {
             continue;
@@ -147,7 +147,6 @@ void group_config_write(struct wire_writer *writer, const struct group_config *c
         } else if (config->is_set[key]) {
             change->value = 0;
             change->text = group_config_text(config, key);
-            version = CLUSTER_RECORD_GROUP_CONFIG_TEXTS_VERSION;
         }
     }
     cluster_record_begin_version(writer, CLUSTER_RECORD_GROUP_CONFIG_CHANGED, version);

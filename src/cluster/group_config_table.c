@@ -84,14 +84,9 @@ enum group_config_key group_config_key_of(struct wire_string name)
 
 int16_t group_config_level(enum group_config_key key)
 {
-    if (key == GROUP_CONFIG_SHARE_GRACE || key == GROUP_CONFIG_SHARE_GIVE_UP ||
-        key == GROUP_CONFIG_DEAD_LETTER_AUTHOR) {
-        return CLUSTER_LEVEL_SAFE_DEFAULTS;
-    }
-    if (key == GROUP_CONFIG_SHARE_ORDERING) {
-        return CLUSTER_LEVEL_SHARE_LOCKS;
-    }
-    return key <= GROUP_CONFIG_SESSION_TIMEOUT ? CLUSTER_LEVEL_TRANSACTIONS : CLUSTER_LEVEL_QUEUES;
+    bool is_new = key == GROUP_CONFIG_SHARE_GRACE || key == GROUP_CONFIG_SHARE_GIVE_UP ||
+                  key == GROUP_CONFIG_DEAD_LETTER_AUTHOR;
+    return is_new ? CLUSTER_LEVEL_SAFE_DEFAULTS : CLUSTER_LEVEL_FLOOR;
 }
 
 struct group_config_bound group_config_row_bound(enum group_config_key key)

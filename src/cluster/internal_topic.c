@@ -6,12 +6,11 @@
 
 #include "base/assert.h"
 #include "cluster/cluster.h"
-#include "cluster/feature.h"
 
 #define REPLACEMENT 0xfffd
 
 const struct internal_topic internal_topics[] = {
-#define INTERNAL_TOPIC(id, name, type, level, ...) {id, {name, sizeof(name) - 1}, type, level},
+#define INTERNAL_TOPIC(id, name, type, ...) {id, {name, sizeof(name) - 1}, type},
 #include "cluster/internal_topic_table.h"
 #undef INTERNAL_TOPIC
 };
@@ -64,11 +63,6 @@ const struct internal_topic *internal_topic_of_coordinator(int8_t coordinator_ty
         }
     }
     return NULL;
-}
-
-bool internal_topic_is_enabled(const struct cluster_metadata *metadata, enum internal_topic_id id)
-{
-    return cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= internal_topics[id].level;
 }
 
 /* ---- Keys, which Kafka hashes as Java strings: over their UTF-16 code units ---- */
@@ -143,7 +137,7 @@ uint64_t internal_topic_raft_group(const struct cluster_metadata *metadata,
                                    enum internal_topic_id id, struct wire_string key)
 {
     const struct cluster_topic *topic = internal_topic_in(metadata, id);
-    if (topic == NULL || !internal_topic_is_enabled(metadata, id)) {
+    if (topic == NULL) {
         return 0;
     }
     int32_t partition = internal_topic_partition_of(key, (int32_t)topic->partition_count);

@@ -27,7 +27,6 @@ struct internal_topic {
     enum internal_topic_id id;
     struct wire_string name;
     int8_t coordinator_type; /* the key type of FindCoordinator; -1: only brokers call it */
-    int16_t level;           /* of flotilla.version, from which on its coordinators serve */
 };
 
 /* By id. */
@@ -45,14 +44,13 @@ bool internal_topic_has_name(const struct cluster_metadata *metadata, struct wir
 void internal_topic_mark_schemas(struct uuid *id);
 bool internal_topic_is_schemas(const struct cluster_topic *topic);
 
-bool internal_topic_is_enabled(const struct cluster_metadata *metadata, enum internal_topic_id id);
 /* Returns the partition that stores a key: the absolute value of Java's String.hashCode() of the
  * key, modulo the partition count.  Tools find the key where Kafka has it. */
 int32_t internal_topic_partition_of(struct wire_string key, int32_t partition_count);
 /* Returns NULL while the cluster lacks the topic. */
 const struct cluster_topic *internal_topic_in(const struct cluster_metadata *metadata,
                                               enum internal_topic_id id);
-/* Returns the Raft group whose leader coordinates a key, or 0 without the topic or its level. */
+/* Returns the Raft group whose leader coordinates a key, or 0 without the topic. */
 uint64_t internal_topic_raft_group(const struct cluster_metadata *metadata,
                                    enum internal_topic_id id, struct wire_string key);
 

@@ -9,7 +9,6 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/escape.h"
-#include "cluster/feature.h"
 #include "cluster/metadata.h"
 #include "cluster/record.h"
 
@@ -198,12 +197,4 @@ const struct topic_config_row *plan_check_config(const struct topic_config_entry
 {
     const struct topic_config_row *row = plan_find_config(entry, problem);
     return row != NULL && plan_check_value(row, entry, problem) ? row : NULL;
-}
-
-int16_t plan_assignment_version(const struct cluster_metadata *metadata, bool is_explicit)
-{
-    return is_explicit && cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >=
-                              CLUSTER_LEVEL_BALANCE
-               ? CLUSTER_RECORD_EXPLICIT_VERSION
-               : CLUSTER_RECORD_VERSION;
 }

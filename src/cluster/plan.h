@@ -77,7 +77,4 @@ bool plan_check_defaults(const struct cluster_metadata *metadata, const struct t
 const struct topic_config_row *plan_find_config(const struct topic_config_entry *entry,
                                                 struct cluster_problem *problem);
 
-/* Returns the version of a record that assigns replicas. */
-int16_t plan_assignment_version(const struct cluster_metadata *metadata, bool is_explicit);
-
 #endif

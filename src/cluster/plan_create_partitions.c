@@ -80,7 +80,7 @@ static bool place(const struct cluster_metadata *metadata,
     return possible;
 }
 
-static void write_record(int16_t version, const struct cluster_topic *topic,
+static void write_record(bool is_explicit, const struct cluster_topic *topic,
                          struct cluster_assignment *partitions, uint32_t new_count,
                          struct wire_writer *writer)
 {
@@ -94,9 +94,10 @@ static void write_record(int16_t version, const struct cluster_topic *topic,
         record.partitions[i].replicas = partitions[i].replicas;
         record.partitions[i].replicas_count = (int32_t)partitions[i].replica_count;
     }
-    record.is_explicit = version == CLUSTER_RECORD_EXPLICIT_VERSION;
-    cluster_record_begin_version(writer, CLUSTER_RECORD_PARTITIONS_ADDED, version);
-    partitions_added_record_encode(&record, version, writer);
+    record.is_explicit = is_explicit;
+    cluster_record_begin_version(writer, CLUSTER_RECORD_PARTITIONS_ADDED,
+                                 CLUSTER_RECORD_ASSIGNMENT_VERSION);
+    partitions_added_record_encode(&record, CLUSTER_RECORD_ASSIGNMENT_VERSION, writer);
     memory_free(record.partitions);
 }
 
@@ -132,8 +133,7 @@ void cluster_plan_create_partitions(const struct cluster_metadata *metadata, con
                     : place(metadata, hints, topic, live_brokers, live_broker_count, partitions,
                             new_count, problem);
     if (good && plan_check_open_files(metadata, partitions, new_count, NULL, problem)) {
-        write_record(plan_assignment_version(metadata, assignment_count > 0), topic, partitions,
-                     new_count, record);
+        write_record(assignment_count > 0, topic, partitions, new_count, record);
         plan_accept(problem);
     }
     memory_free(partitions);

@@ -180,7 +180,7 @@ static struct cluster_assignment *placed_partitions(const struct cluster_metadat
 
 /* ---- The record ---- */
 
-static void write_record(int16_t version, const struct cluster_topic_request *request,
+static void write_record(bool is_explicit, const struct cluster_topic_request *request,
                          struct cluster_assignment *partitions, uint32_t count,
                          struct wire_writer *writer)
 {
@@ -201,9 +201,10 @@ static void write_record(int16_t version, const struct cluster_topic_request *re
         record.configs[i].name = (struct wire_string){entry->name, entry->name_length};
         record.configs[i].value = (struct wire_string){entry->value, entry->value_length};
     }
-    record.is_explicit = version == CLUSTER_RECORD_EXPLICIT_VERSION;
-    cluster_record_begin_version(writer, CLUSTER_RECORD_TOPIC_CREATED, version);
-    topic_created_record_encode(&record, version, writer);
+    record.is_explicit = is_explicit;
+    cluster_record_begin_version(writer, CLUSTER_RECORD_TOPIC_CREATED,
+                                 CLUSTER_RECORD_ASSIGNMENT_VERSION);
+    topic_created_record_encode(&record, CLUSTER_RECORD_ASSIGNMENT_VERSION, writer);
     memory_free(record.partitions);
     memory_free(record.configs);
 }
@@ -224,8 +225,7 @@ void cluster_plan_create_topic(const struct cluster_metadata *metadata,
         return;
     }
     if (plan_check_open_files(metadata, partitions, count, NULL, problem)) {
-        write_record(plan_assignment_version(metadata, request->assignment_count > 0), request,
-                     partitions, count, record);
+        write_record(request->assignment_count > 0, request, partitions, count, record);
         plan_accept(problem);
     }
     memory_free(partitions);

@@ -9,7 +9,8 @@
 
 #define REFUSAL WIRE_ERROR_INVALID_UPDATE_VERSION
 
-/* The word of another process proves nothing: the broker may have gone back to an older build. */
+/* Returns true when the registered process of the broker has told its levels.  The profile of an
+ * earlier process does not count, because the broker may have gone back to an older build since. */
 static bool has_responded(const struct cluster_feature_request *request,
                           const struct cluster_broker *broker)
 {
@@ -46,19 +47,6 @@ static void check_brokers(const struct cluster_metadata *metadata,
                         broker->id, name, level);
             return;
         }
-    }
-}
-
-/* The same request may raise the formats. */
-static void check_formats(const struct cluster_metadata *metadata,
-                          const int16_t levels[CLUSTER_FEATURES], enum cluster_feature feature,
-                          struct cluster_problem *problem)
-{
-    const struct cluster_feature_row *row = &cluster_feature_table[feature];
-    if (levels[CLUSTER_FEATURE_FLOTILLA] < row->formats_needed &&
-        cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) < row->formats_needed) {
-        plan_refuse(problem, REFUSAL, "%s needs %s %d; raise that level first", row->name,
-                    cluster_feature_table[CLUSTER_FEATURE_FLOTILLA].name, row->formats_needed);
     }
 }
 
@@ -113,7 +101,6 @@ void cluster_plan_update_features(const struct cluster_metadata *metadata,
          feature < CLUSTER_FEATURES && problem->error == WIRE_ERROR_NONE; feature++) {
         if (levels[feature] > cluster_feature_level(metadata, feature)) {
             check_brokers(metadata, request, feature, levels[feature], problem);
-            check_formats(metadata, levels, feature, problem);
         }
     }
     if (problem->error == WIRE_ERROR_NONE) {

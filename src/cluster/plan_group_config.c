@@ -287,11 +287,6 @@ void cluster_plan_alter_group_config(const struct cluster_metadata *metadata,
                                      struct wire_writer *record, struct cluster_problem *problem)
 {
     int16_t level = cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA);
-    if (level < CLUSTER_LEVEL_TRANSACTIONS) {
-        plan_refuse(problem, WIRE_ERROR_INVALID_REQUEST,
-                    "configs of groups need a higher feature level: run flotilla cluster upgrade");
-        return;
-    }
     if (request->group_id.length < 1 || request->group_id.length > GROUP_CONFIG_ID_BYTES_MAX) {
         plan_refuse(problem, WIRE_ERROR_INVALID_REQUEST,
                     "a group with configs needs an id of 1 to %d bytes", GROUP_CONFIG_ID_BYTES_MAX);

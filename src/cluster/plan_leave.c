@@ -125,11 +125,7 @@ void cluster_plan_drain_broker(const struct cluster_metadata *metadata, uint32_t
                                enum cluster_drain drain, struct wire_writer *record,
                                struct cluster_problem *problem)
 {
-    if (cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) < CLUSTER_LEVEL_BALANCE) {
-        plan_refuse(problem, WIRE_ERROR_UNSUPPORTED_VERSION,
-                    "draining needs feature level %d: run flotilla cluster upgrade",
-                    CLUSTER_LEVEL_BALANCE);
-    } else if (find_broker(metadata, broker_id, problem) != NULL) {
+    if (find_broker(metadata, broker_id, problem) != NULL) {
         cluster_record_write_drained(record, broker_id, drain);
         plan_accept(problem);
     }

@@ -2,7 +2,7 @@
  *
  * plan_open_files.c -- checks that brokers may open the files of new replicas.
  *
- * Brokers of older releases, and brokers under a very low limit, keep the files of every replica
+ * Brokers under a very low limit of open files keep the files of every replica
  * open.  Each registers how many replicas it can hold, and a plan fails before its record is
  * committed.  Other brokers keep descriptors by recent use, register no number, and pass.
  *

@@ -6,7 +6,6 @@
  *
  * Locality: the shard that owns the copy.
  */
-#include "cluster/feature.h"
 #include "cluster/metadata.h"
 #include "cluster/plan.h"
 #include "cluster/security_plan_steps.h"
@@ -205,19 +204,7 @@ static const char *value_error(enum cluster_quota_key key, double value)
     return is_whole ? NULL : "A rate of bytes or connections is a whole number.";
 }
 
-/* A record with the key, even one that removes it, would stop the brokers of a lower level. */
-static const char *level_error(const struct cluster_metadata *metadata, enum cluster_quota_key key)
-{
-    if (key == CLUSTER_QUOTA_CONTROLLER_MUTATION_RATE &&
-        cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) < CLUSTER_LEVEL_LOSS_DETECTION) {
-        return "controller_mutation_rate needs a higher feature level: run flotilla cluster "
-               "upgrade.";
-    }
-    return NULL;
-}
-
-static const char *read_settings(const struct cluster_metadata *metadata,
-                                 const struct alter_client_quotas_request_entry_data *requested,
+static const char *read_settings(const struct alter_client_quotas_request_entry_data *requested,
                                  const struct cluster_entity *entity,
                                  struct quotas_changed_record_change *change)
 {
@@ -226,9 +213,6 @@ static const char *read_settings(const struct cluster_metadata *metadata,
         const struct alter_client_quotas_request_op_data *operation = &requested->ops[i];
         enum cluster_quota_key key = find_key(operation->key);
         const char *reason = quota_key_error(entity, key);
-        if (reason == NULL) {
-            reason = level_error(metadata, key);
-        }
         if (operation->remove && reason != NULL) {
             continue; /* such a quota is absent, as the client wants */
         }
@@ -300,7 +284,7 @@ static const char *plan_entry(struct security_plan *plan, const struct quota_tab
     change->parts = security_plan_array(plan, CLUSTER_ENTITY_TYPES, sizeof *change->parts);
     change->parts_count = quota_entity_to_record(&entity, change->parts);
     change->settings = security_plan_array(plan, CLUSTER_QUOTA_KEYS, sizeof *change->settings);
-    return read_settings(plan->metadata, requested, &entity, change);
+    return read_settings(requested, &entity, change);
 }
 
 static void plan_entries(struct security_plan *plan,

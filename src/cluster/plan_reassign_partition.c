@@ -34,7 +34,7 @@ static const struct cluster_partition *find_partition(const struct cluster_metad
     return &topic->partitions[partition];
 }
 
-static void write_target(int16_t version, const struct uuid *topic_id, uint32_t partition,
+static void write_target(bool is_explicit, const struct uuid *topic_id, uint32_t partition,
                          uint32_t assignment_version, uint32_t *replicas, uint32_t replica_count,
                          struct wire_writer *record)
 {
@@ -45,9 +45,10 @@ static void write_target(int16_t version, const struct uuid *topic_id, uint32_t 
         .replicas = replicas,
         .replicas_count = (int32_t)replica_count,
     };
-    reassigned.is_explicit = version == CLUSTER_RECORD_EXPLICIT_VERSION;
-    cluster_record_begin_version(record, CLUSTER_RECORD_PARTITION_REASSIGNED, version);
-    partition_reassigned_record_encode(&reassigned, version, record);
+    reassigned.is_explicit = is_explicit;
+    cluster_record_begin_version(record, CLUSTER_RECORD_PARTITION_REASSIGNED,
+                                 CLUSTER_RECORD_ASSIGNMENT_VERSION);
+    partition_reassigned_record_encode(&reassigned, CLUSTER_RECORD_ASSIGNMENT_VERSION, record);
 }
 
 void cluster_plan_reassign_partition(const struct cluster_metadata *metadata,
@@ -73,8 +74,8 @@ void cluster_plan_reassign_partition(const struct cluster_metadata *metadata,
                     CLUSTER_REPLICAS_MAX);
         return;
     }
-    write_target(plan_assignment_version(metadata, !replicas->is_planned), topic_id, partition,
-                 present->assignment_version, target.replicas, target.replica_count, record);
+    write_target(!replicas->is_planned, topic_id, partition, present->assignment_version,
+                 target.replicas, target.replica_count, record);
     plan_accept(problem);
 }
 
@@ -110,8 +111,8 @@ void cluster_plan_cancel_reassignment(const struct cluster_metadata *metadata,
                     partition);
         return;
     }
-    write_target(plan_assignment_version(metadata, present->is_explicit), topic_id, partition,
-                 present->assignment_version, before.replicas, before.replica_count, record);
+    write_target(present->is_explicit, topic_id, partition, present->assignment_version,
+                 before.replicas, before.replica_count, record);
     plan_accept(problem);
 }
 

@@ -4,7 +4,6 @@
  *
  * Locality: the shard that owns the copy.
  */
-#include "cluster/feature.h"
 #include "cluster/plan.h"
 #include "cluster/record.h"
 
@@ -17,10 +16,8 @@ static void write_registration(const struct cluster_metadata *metadata,
     struct uuid founding_id = cluster_founding_id(metadata);
     if (cluster_broker_count(metadata) == 0) {
         bool is_chosen = chosen_id != NULL && !uuid_is_zero(chosen_id);
-        bool stores_both =
-            cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_FOUNDING_ID;
         cluster_id = is_chosen ? *chosen_id : broker->incarnation; /* which is random */
-        founding_id = stores_both ? broker->incarnation : cluster_id;
+        founding_id = broker->incarnation;
     }
     cluster_record_write_broker(record, broker, &cluster_id, &founding_id);
 }
@@ -40,15 +37,11 @@ void cluster_plan_register_broker(const struct cluster_metadata *metadata,
                     "broker %u sent no address for clients or for brokers", broker->id);
         return;
     }
-    bool has_observers =
-        cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_BALANCE;
-    size_t count_max =
-        has_observers ? CLUSTER_BROKERS_ADMITTED_MAX : CLUSTER_BROKERS_WITHOUT_OBSERVERS_MAX;
-    if (cluster_broker_count(metadata) >= count_max &&
+    if (cluster_broker_count(metadata) >= CLUSTER_BROKERS_ADMITTED_MAX &&
         cluster_broker_find(metadata, broker->id) == NULL) {
         plan_refuse(problem, WIRE_ERROR_POLICY_VIOLATION,
-                    "the cluster has %zu brokers, which is the maximum%s", count_max,
-                    has_observers ? "" : " at its feature level: run flotilla cluster upgrade");
+                    "the cluster has %d brokers, which is the maximum",
+                    CLUSTER_BROKERS_ADMITTED_MAX);
         return;
     }
     enum cluster_directory_verdict verdict =

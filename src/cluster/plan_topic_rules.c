@@ -23,11 +23,6 @@ struct change {
     struct topic_rules rules; /* afterwards */
 };
 
-static int16_t level_of(const struct cluster_metadata *metadata)
-{
-    return cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA);
-}
-
 static bool alters(const struct change *change, const char *name)
 {
     return plan_values_differ(topic_config_override(change->before, name),
@@ -128,8 +123,8 @@ static const char *delay_objection(const struct change *change)
                : NULL;
 }
 
-/* Releases without tiered storage have accepted remote.storage.enable and ignored it.  So only a
- * change of the config is judged. */
+/* Judges only a change of remote.storage.enable.  A topic may have the config although the brokers
+ * have no archive, and its other configs must remain changeable. */
 static const char *tier_objection(const struct change *change)
 {
     bool is_enabled = topic_config_boolean(change->after, "remote.storage.enable");
@@ -137,11 +132,6 @@ static const char *tier_objection(const struct change *change)
                      !change->rules.tier.is_enabled; /* also one from topic_defaults */
     if (is_enabled == topic_config_boolean(change->before, "remote.storage.enable") && !ends_tier) {
         return NULL;
-    }
-    if (level_of(change->metadata) < CLUSTER_LEVEL_ARCHIVE) {
-        return is_enabled ? "remote.storage.enable needs flotilla.version 5: run `flotilla cluster "
-                            "upgrade`"
-                          : NULL;
     }
     if (is_enabled) {
         return change->metadata->owner.has_archive
@@ -175,18 +165,17 @@ static bool passes(const char *objection, struct cluster_problem *problem)
     return objection == NULL;
 }
 
-/* A build cannot apply a record with the name of a config that it lacks. */
+/* Brokers of the release before could not apply a record with the name of a newer config. */
 static bool check_levels(const struct cluster_metadata *metadata, const struct topic_config *config,
-                         bool is_of_topic, struct cluster_problem *problem)
+                         struct cluster_problem *problem)
 {
-    for (size_t i = config->count; i-- > 0;) { /* names delay.target before delay.ms */
+    for (size_t i = 0; i < config->count; i++) {
         const struct topic_config_row *row = config->overrides[i].row;
-        const struct topic_config_traits traits = topic_config_traits_of(row);
-        int level = is_of_topic ? traits.topic_level : traits.broker_level;
-        if (level_of(metadata) < level) {
+        int level = topic_config_traits_of(row).level;
+        if (cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) < level) {
             plan_refuse(problem, WIRE_ERROR_INVALID_CONFIG,
-                        "%s needs flotilla.version %d: run `flotilla cluster upgrade`",
-                        is_of_topic ? row->name : row->broker_name, level);
+                        "%s needs flotilla.version %d: run `flotilla cluster upgrade`", row->name,
+                        level);
             return false;
         }
     }
@@ -207,8 +196,8 @@ bool plan_check_topic_rules(const struct cluster_metadata *metadata, struct wire
         .after = config,
         .rules = cluster_rules_of(metadata, config, internal_topic_has_name(metadata, name)),
     };
-    return check_levels(metadata, config, true, problem) &&
-           passes(tier_objection(&change), problem) && passes(mirror_objection(&change), problem) &&
+    return check_levels(metadata, config, problem) && passes(tier_objection(&change), problem) &&
+           passes(mirror_objection(&change), problem) &&
            passes(delay_objection(&change), problem) &&
            passes(conflict_objection(&change), problem) &&
            passes(registry_objection(&change), problem);
@@ -217,7 +206,6 @@ bool plan_check_topic_rules(const struct cluster_metadata *metadata, struct wire
 bool plan_check_defaults(const struct cluster_metadata *metadata, const struct topic_config *config,
                          struct cluster_problem *problem)
 {
-    return check_levels(metadata, config, false, problem) &&
-           passes(topic_conflict_text(cluster_rules_of(metadata, config, false).conflicts),
+    return passes(topic_conflict_text(cluster_rules_of(metadata, config, false).conflicts),
                   problem);
 }

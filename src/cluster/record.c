@@ -39,17 +39,6 @@ void cluster_record_frame_end(struct wire_writer *writer, size_t position)
     wire_patch_int32(writer, position, (int32_t)length);
 }
 
-/* Returns true when kafka_host and kafka_port do not tell all about the broker's listeners. */
-static bool has_named_listeners(const struct cluster_broker *broker)
-{
-    const struct cluster_endpoint *first = &broker->endpoints[0];
-    if (broker->endpoint_count != 1) {
-        return broker->endpoint_count > 1;
-    }
-    return strcmp(first->listener, CLUSTER_DEFAULT_LISTENER) != 0 ||
-           strcmp(first->host, broker->kafka_host) != 0 || first->port != broker->kafka_port;
-}
-
 void cluster_record_write_broker(struct wire_writer *writer, const struct cluster_broker *broker,
                                  const struct uuid *cluster_id, const struct uuid *founding_id)
 {
@@ -79,11 +68,7 @@ void cluster_record_write_broker(struct wire_writer *writer, const struct cluste
         .endpoints = endpoints,
         .endpoints_count = (int32_t)broker->endpoint_count,
     };
-    int16_t version = has_named_listeners(broker) ? CLUSTER_RECORD_BROKER_ENDPOINTS_VERSION
-                                                  : CLUSTER_RECORD_BROKER_REGISTERED_VERSION;
-    if (!uuid_equal(founding_id, cluster_id)) {
-        version = CLUSTER_RECORD_BROKER_FOUNDING_ID_VERSION;
-    }
+    int16_t version = CLUSTER_RECORD_BROKER_REGISTERED_VERSION;
     cluster_record_begin_version(writer, CLUSTER_RECORD_BROKER_REGISTERED, version);
     broker_registered_record_encode(&record, version, writer);
 }

@@ -56,20 +56,12 @@ enum cluster_record_place {
 
 /* The version that is written for every kind except those below. */
 #define CLUSTER_RECORD_VERSION 0
-#define CLUSTER_RECORD_TOPIC_STATE_VERSION 2
-#define CLUSTER_RECORD_BROKER_REGISTERED_VERSION 3
-/* Only for brokers with named listeners, so that older brokers can read all other registrations. */
-#define CLUSTER_RECORD_BROKER_ENDPOINTS_VERSION 4
-/* Only for a founding id other than the cluster id, which needs CLUSTER_LEVEL_FOUNDING_ID. */
-#define CLUSTER_RECORD_BROKER_FOUNDING_ID_VERSION 5
-/* Only for records that set a text, which needs CLUSTER_LEVEL_QUEUES. */
-#define CLUSTER_RECORD_GROUP_CONFIG_TEXTS_VERSION 1
-
+#define CLUSTER_RECORD_TOPIC_STATE_VERSION 3
+#define CLUSTER_RECORD_BROKER_REGISTERED_VERSION 5
+#define CLUSTER_RECORD_GROUP_CONFIG_VERSION 1
+#define CLUSTER_RECORD_ASSIGNMENT_VERSION 1 /* of the three kinds that assign replicas */
 /* Only for records with the leader epoch of a deleted topic, which need level 17. */
 #define CLUSTER_RECORD_DELETED_EPOCH_VERSION 1
-/* Only for records with an explicit assignment, which need CLUSTER_LEVEL_BALANCE. */
-#define CLUSTER_RECORD_EXPLICIT_VERSION 1
-#define CLUSTER_RECORD_TOPIC_STATE_EXPLICIT_VERSION 3
 /* Written into snapshots from CLUSTER_LEVEL_SAFE_DEFAULTS on. */
 #define CLUSTER_RECORD_FEATURES_SNAPSHOT_VERSION 1
 

@@ -82,11 +82,6 @@ static void write_topic(struct wire_writer *writer, const struct cluster_topic *
     }
     size_t position = cluster_record_frame_begin(writer);
     int16_t version = CLUSTER_RECORD_TOPIC_STATE_VERSION;
-    for (int32_t i = 0; i < record.partitions_count; i++) {
-        if (record.partitions[i].is_explicit) {
-            version = CLUSTER_RECORD_TOPIC_STATE_EXPLICIT_VERSION;
-        }
-    }
     cluster_record_begin_version(writer, CLUSTER_RECORD_TOPIC_STATE, version);
     topic_state_record_encode(&record, version, writer);
     cluster_record_frame_end(writer, position);

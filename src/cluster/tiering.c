@@ -11,6 +11,8 @@
 
 #include <string.h>
 
+#define FIRST_TIERING_LEVEL 5 /* below it, brokers ignored remote.storage.enable */
+
 uint64_t cluster_tier_config_version(const struct cluster_metadata *metadata)
 {
     return metadata->tiering.config_version;
@@ -38,9 +40,12 @@ struct uuid cluster_last_deleted_tiered_topic(const struct cluster_metadata *met
 
 /* ---- Changes ---- */
 
+/* Goes by the recorded level, because this runs while records are applied: every broker must get
+ * the same state from an old log, whichever build replays it. */
 static bool has_tiering(const struct cluster_metadata *metadata)
 {
-    return cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_ARCHIVE;
+    return cluster_feature_recorded_level(metadata, CLUSTER_FEATURE_FLOTILLA) >=
+           FIRST_TIERING_LEVEL;
 }
 
 /* Switching tiering off takes remote.log.delete.on.disable, and objects may outlast that. */

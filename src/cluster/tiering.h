@@ -3,8 +3,7 @@
  * tiering.h -- the controller's knowledge of tiered storage: which tiered topics were deleted, and
  * how new a copy's configs of tiered topics are.
  *
- * Both follow from the records of topics, from feature level 5 on.  Only snapshots have a record
- * for them.
+ * Both follow from the records of topics.  Only snapshots have a record for them.
  *
  * Locality: the shard that owns the copy.
  */

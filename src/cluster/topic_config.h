@@ -55,12 +55,11 @@ const struct topic_config_row *topic_config_find(const char *name, size_t length
 
 /* The properties that the configs of one feature share. */
 struct topic_config_traits {
-    int16_t topic_level;  /* of flotilla.version, from which on a topic may have the config */
-    int16_t broker_level; /* the same for its broker config */
-    bool is_extension;    /* Apache Kafka lacks it */
-    bool is_local;        /* depends on the cluster, so a mirror does not copy it */
-    bool needs_name;      /* a restore under another name leaves it out */
-    bool marks_copy;      /* is the state of a mirror or a restore, which no restore brings back */
+    int16_t level;     /* of flotilla.version, from which on a topic may have the config */
+    bool is_extension; /* Apache Kafka lacks it */
+    bool is_local;     /* depends on the cluster, so a mirror does not copy it */
+    bool needs_name;   /* a restore under another name leaves it out */
+    bool marks_copy;   /* is the state of a mirror or a restore, which no restore brings back */
 };
 
 struct topic_config_traits topic_config_traits_of(const struct topic_config_row *row);

@@ -185,29 +185,17 @@ static const struct {
     const char *prefix;
     struct topic_config_traits traits;
 } families[] = {
-    {"confluent.",
-     {.topic_level = CLUSTER_LEVEL_REGISTRY,
-      .is_extension = true,
-      .is_local = true,
-      .needs_name = true}},
+    {"confluent.", {.is_extension = true, .is_local = true, .needs_name = true}},
     {"delay.paused",
-     {.topic_level = CLUSTER_LEVEL_SAFE_DEFAULTS, .is_extension = true, .needs_name = true}},
-    {"delay.", {.topic_level = CLUSTER_LEVEL_QUEUES, .is_extension = true, .needs_name = true}},
+     {.level = CLUSTER_LEVEL_SAFE_DEFAULTS, .is_extension = true, .needs_name = true}},
+    {"delay.", {.is_extension = true, .needs_name = true}},
     {"follower.replication.", {.is_local = true}},
     {"leader.replication.", {.is_local = true}},
-    {"local.", {.broker_level = CLUSTER_LEVEL_ARCHIVE, .is_local = true}},
+    {"local.", {.is_local = true}},
     {"min.insync.replicas", {.is_local = true}},
-    {"mirror.promoted.",
-     {.topic_level = CLUSTER_LEVEL_ORIGINS,
-      .is_extension = true,
-      .is_local = true,
-      .marks_copy = true}},
-    {"mirror.",
-     {.topic_level = CLUSTER_LEVEL_ARCHIVE,
-      .is_extension = true,
-      .is_local = true,
-      .marks_copy = true}},
-    {"remote.", {.broker_level = CLUSTER_LEVEL_ARCHIVE, .is_local = true}},
+    {"mirror.promoted.", {.is_extension = true, .is_local = true, .marks_copy = true}},
+    {"mirror.", {.is_extension = true, .is_local = true, .marks_copy = true}},
+    {"remote.", {.is_local = true}},
 };
 
 struct topic_config_traits topic_config_traits_of(const struct topic_config_row *row)

@@ -5,9 +5,7 @@
  *
  *     format (2), count of batches (4), and for each its length (4) and bytes; crc32c of all (4)
  *
- * Format 2 adds modern groups, and transactional batches with pending offsets.  A snapshot has the
- * lowest format that can hold its content, so older builds read every snapshot of a cluster at
- * their level.
+ * Format 1 is still read; it lacks modern groups, and transactional batches with pending offsets.
  *
  * Locality: the shard of the partition.
  */
@@ -112,23 +110,11 @@ static void write_group(const struct consumer_group *group, struct snapshot *sna
     write_pending(group, false, snapshot);
 }
 
-static int16_t format_of(const struct consumer_table *table)
-{
-    size_t position = 0;
-    const struct consumer_group *group;
-    while ((group = map_next(&table->groups, &position)) != NULL) {
-        if (group->kept_records.count > 0) {
-            return FORMAT;
-        }
-    }
-    return table->transactions.count > 0 ? FORMAT : FORMAT_FIRST;
-}
-
 void consumer_table_snapshot_write(const struct consumer_table *table, struct buf **content)
 {
     struct snapshot snapshot = {.batch_count = 0};
     wire_writer_init(&snapshot.writer, 4096);
-    wire_write_int16(&snapshot.writer, format_of(table));
+    wire_write_int16(&snapshot.writer, FORMAT);
     size_t count_position = wire_writer_length(&snapshot.writer);
     wire_write_int32(&snapshot.writer, 0);
     wire_batch_writer_begin(&snapshot.batch, 0);

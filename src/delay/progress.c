@@ -13,9 +13,7 @@
 
 #define PROGRESS_VERSION 0
 #define STRAGGLERS_VERSION 1 /* of a progress with stragglers */
-/* The highest byte of NewestGroupId says how a round is cut into batches.  A new version of the
- * whole would hide the progress from an older release that holds a mirror, and never uses the
- * route. */
+/* The highest byte of NewestGroupId holds the flag `spreads` of the route. */
 #define SPREADING_VERSION 1
 #define GROUP_ID_BITS 56
 #define DECODED_BYTES_MAX (2u << 20)

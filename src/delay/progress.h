@@ -42,7 +42,7 @@ struct delay_route {
     int64_t newest_group_id; /* of the target; metadata without this Raft group is too old */
     int64_t producer_id;     /* -1: none yet */
     int16_t producer_epoch;  /* numbers the rounds */
-    bool spreads; /* records without a key go to all partitions; from feature level 12 on */
+    bool spreads; /* keyless records go to all partitions; false only in an old stored round */
 };
 
 /* Finished rounds.  Invariant: no step covers another, and end offsets ascend. */

@@ -24,7 +24,7 @@
 #include <stdint.h>
 
 #define SHARDS_MAX 64
-#define SHARDS_DEFAULT_MAX 16 /* brokers below feature level 8 refuse a peer with more */
+#define SHARDS_DEFAULT_MAX 16
 
 struct shard;
 

@@ -19,7 +19,7 @@ enum log_entry_kind {
     LOG_ENTRY_TERM_START,
     LOG_ENTRY_MEMBERSHIP,
     LOG_ENTRY_START_MOVE, /* deletes everything before an offset (DeleteRecords) */
-    LOG_ENTRY_NOTE,       /* changes the applier's state; from data format 5 on */
+    LOG_ENTRY_NOTE,       /* changes the applier's state */
 };
 
 #define LOG_START_MOVE_BYTES 8

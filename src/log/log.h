@@ -213,14 +213,13 @@ int log_wal_replay(const char *directory, const char *logs_folder, char *error, 
 struct log_wal_options {
     const char *directory; /* the data directory; outlives the stream */
     uint32_t shard;
-    uint64_t salt;    /* unpredictable, and new with each start */
-    bool keeps_notes; /* writes version 2, in which a replay notices every lost WAL record */
+    uint64_t salt; /* unpredictable, and new with each start */
     /* Reports, once or more, that the disk has failed outside a flush. */
     void (*failed)(void *owner, int result);
     void *owner;
 };
 /* Lets small appends share one sync from now on, in all logs whose directory is named by a number.
- * Later calls can only turn keeps_notes on. */
+ */
 void log_stream_begin_wal(struct log_stream *stream, const struct log_wal_options *options);
 /* Makes the files of the write-ahead stream now, instead of after the next flush. */
 void log_stream_prepare_wal(struct log_stream *stream);

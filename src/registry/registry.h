@@ -81,8 +81,6 @@ enum registry_code {
 #define REGISTRY_SILENCE                                                                           \
     "The leader of _schemas did not answer: check whether a change took effect, then try again."
 
-#define REGISTRY_NEEDS_UPGRADE "needs flotilla.version 12: run `flotilla cluster upgrade`."
-
 static inline bool registry_has_own_config(const struct call_registry_response *response)
 {
     return response->has_own_level || response->has_own_normalize || response->has_own_policy;

@@ -138,7 +138,7 @@ struct registry_outcome registry_serve(const struct registry_table *table,
                                        int64_t wall_ms)
 {
     struct registry_work work = {.table = table, .request = request};
-    work.response.is_extended = version > 0;
+    work.response.is_extended = true;
     work.response.highest_id = registry_highest_id(table);
     size_t free_bytes = table->bytes < table->bytes_max ? table->bytes_max - table->bytes : 0;
     work.response.free_bytes = free_bytes < INT64_MAX ? (int64_t)free_bytes : INT64_MAX;

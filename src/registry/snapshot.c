@@ -3,8 +3,8 @@
  * snapshot.c -- writes the registry's table as bytes, and restores it.
  *
  * The bytes are the version of the format, the count of ids, each id with its content and its
- * versions, the count of subjects, and each subject with its settings.  Version 1 adds the reserved
- * id, metadata, owners and options.  Only a table that has one of them is written in that version.
+ * versions, the count of subjects, and each subject with its settings.  Version 0 is still read; it
+ * lacks the reserved id, metadata, owners and options.
  */
 #include "registry/table_private.h"
 
@@ -16,13 +16,10 @@ static void write_string(struct wire_writer *writer, struct wire_string string)
     wire_write_raw(writer, string.data, wire_string_bytes(string));
 }
 
-static void write_content(struct wire_writer *writer, const registry_content *content,
-                          bool is_extended)
+static void write_content(struct wire_writer *writer, const registry_content *content)
 {
-    if (is_extended) {
-        write_string(writer, (struct wire_string){(const char *)content->metadata.data,
-                                                  content->metadata.length});
-    }
+    write_string(writer, (struct wire_string){(const char *)content->metadata.data,
+                                              content->metadata.length});
     write_string(writer,
                  (struct wire_string){(const char *)content->text.data, content->text.length});
     wire_write_int32(writer, content->references_count);
@@ -33,30 +30,12 @@ static void write_content(struct wire_writer *writer, const registry_content *co
     }
 }
 
-static bool needs_extension(const struct registry_table *table)
-{
-    const struct registry_place start = {0};
-    bool needs = table->reserved_id > 0 || table->indexes[INDEX_OWNERS].count > 0;
-    for (const struct registry_entry *id = registry_seek(table, INDEX_IDS, start);
-         id != NULL && !needs; id = registry_next(table, INDEX_IDS, id)) {
-        needs = id->schema->content != NULL && id->schema->content->metadata.length > 0;
-    }
-    for (const struct registry_entry *entry = registry_seek(table, INDEX_SUBJECTS, start);
-         entry != NULL && !needs; entry = registry_next(table, INDEX_SUBJECTS, entry)) {
-        needs = registry_has_options(((const struct registry_subject *)entry)->options);
-    }
-    return needs;
-}
-
 struct buf *registry_snapshot_write(const struct registry_table *table)
 {
     struct wire_writer writer;
     wire_writer_init(&writer, 4096);
-    bool is_extended = needs_extension(table);
-    wire_write_int16(&writer, is_extended ? SNAPSHOT_VERSION : 0);
-    if (is_extended) {
-        wire_write_int32(&writer, table->reserved_id);
-    }
+    wire_write_int16(&writer, SNAPSHOT_VERSION);
+    wire_write_int32(&writer, table->reserved_id);
     wire_write_int32(&writer, (int32_t)table->indexes[INDEX_IDS].count);
     const struct registry_place start = {0};
     const struct registry_entry *use = registry_seek(table, INDEX_USES, start);
@@ -68,25 +47,22 @@ struct buf *registry_snapshot_write(const struct registry_table *table)
         write_string(&writer, wire_string_from(schema->type));
         wire_write_uint32(&writer, schema->version_count);
         if (schema->content != NULL) {
-            write_content(&writer, schema->content, is_extended);
+            write_content(&writer, schema->content);
         }
         for (; use != NULL && use->schema == schema; use = registry_next(table, INDEX_USES, use)) {
             write_string(&writer, use->place.name);
             wire_write_int32(&writer, use->place.version);
             bool are_all_live = schema->live_count == schema->version_count;
             wire_write_bool(&writer, are_all_live || registry_is_live(table, use));
-            if (is_extended) {
-                write_string(&writer,
-                             registry_owner_of(registry_version_find(
-                                 table, INDEX_VERSIONS, use->place.name, use->place.version)));
-            }
+            write_string(&writer, registry_owner_of(registry_version_find(
+                                      table, INDEX_VERSIONS, use->place.name, use->place.version)));
         }
     }
     wire_write_int32(&writer, (int32_t)table->indexes[INDEX_SUBJECTS].count);
     for (const struct registry_entry *entry = registry_seek(table, INDEX_SUBJECTS, start);
          entry != NULL; entry = registry_next(table, INDEX_SUBJECTS, entry)) {
         write_string(&writer, entry->place.name);
-        for (int i = 0; is_extended && i < REGISTRY_OPTIONS; i++) {
+        for (int i = 0; i < REGISTRY_OPTIONS; i++) {
             const char *option = ((const struct registry_subject *)entry)->options[i];
             write_string(&writer, wire_string_or_empty(wire_string_from(option)));
         }

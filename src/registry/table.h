@@ -38,7 +38,7 @@ struct registry_outcome {
     bool purges;          /* the batches of registry_purge() follow, before the response */
 };
 
-/* version: of the request.  Version 0 adds nothing that feature level 6 lacks. */
+/* version: of the request, in which the response is encoded. */
 struct registry_outcome registry_serve(const struct registry_table *table,
                                        const struct call_registry_request *request, int16_t version,
                                        int64_t wall_ms);

@@ -291,10 +291,7 @@ static void reserve_ids(struct registry_work *work)
 {
     const struct registry_record record = {.kind = REGISTRY_RECORD_RESERVATION,
                                            .id = work->request->id};
-    if (!work->response.is_extended) {
-        (void)registry_refuse(work, REGISTRY_NOT_PERMITTED,
-                              "A reservation " REGISTRY_NEEDS_UPGRADE);
-    } else if (record.id > work->response.highest_id) {
+    if (record.id > work->response.highest_id) {
         work->response.highest_id = record.id;
         (void)registry_record_write(&record, &work->batch);
     }
@@ -501,14 +498,6 @@ static void change_setting(struct registry_work *work, enum registry_record_kind
 static void restore_record(void *context, const struct registry_record *record)
 {
     struct registry_work *work = context;
-    if (!work->response.is_extended &&
-        (record->kind == REGISTRY_RECORD_RESERVATION || record->content.metadata.length > 0 ||
-         registry_has_options(record->options))) {
-        (void)registry_refuse(work, REGISTRY_NOT_PERMITTED,
-                              "A registry with reserved ids, metadata, normalize or "
-                              "compatibilityPolicy " REGISTRY_NEEDS_UPGRADE);
-        return;
-    }
     if (!(record->is_tombstone || check_fit(work, record)) || work->request->is_dry_run) {
         return;
     }
@@ -519,9 +508,7 @@ static void restore_record(void *context, const struct registry_record *record)
     if (removed != NULL) {
         write_removal(&work->batch, removed);
     } else {
-        struct registry_record copy = *record;
-        copy.owner.length = work->response.is_extended ? copy.owner.length : 0;
-        (void)registry_record_write(&copy, &work->batch);
+        (void)registry_record_write(record, &work->batch);
     }
 }
 

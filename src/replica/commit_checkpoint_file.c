@@ -342,7 +342,8 @@ int commit_checkpoint_arrange(const char *directory, uint32_t shard_count)
     require(shard_count > 0 && shard_count <= SHARDS_MAX);
     struct buf *content = NULL;
     int result = commit_checkpoint_read(directory, &content);
-    if (result == 0 && !is_arranged(content, shard_count)) {
+    if (result == 0 &&
+        (content->length_bytes < FILE_BYTES_MIN || !is_arranged(content, shard_count))) {
         struct entries entries = {0};
         add_stored(&entries, content);
         result = replace(directory, content->data, &entries, shard_count);

@@ -62,8 +62,8 @@ int64_t commit_checkpoint_forgive(const char *directory,
 int64_t commit_checkpoint_doubt_all(const char *directory);
 /* Does the same, and gives the file to another owner, who begins without generations. */
 int64_t commit_checkpoint_renew(const char *directory, const struct commit_checkpoint_owner *owner);
-/* Moves the entries to the pages of their shards, if the number of shards has changed.  Returns 0
- * also when there is no file. */
+/* Moves the entries to the pages of their shards, if the number of shards has changed, and fills up
+ * a shortened file.  Returns 0 also when there is no file. */
 int commit_checkpoint_arrange(const char *directory, uint32_t shard_count);
 
 int commit_checkpoint_read(const char *directory, struct buf **content);

@@ -242,7 +242,7 @@ enum replica_result replica_propose(struct replica_group *group, struct buf *buf
  * the outcome: start_moved() once log_start_offset() has reached the offset, or
  * leadership_changed().  Retention removes the files later. */
 enum replica_result replica_propose_start(struct replica_group *group, uint64_t start_offset);
-/* Proposes a note, which takes no Kafka offset; the cluster must be at feature level 5.  The
+/* Proposes a note, which takes no Kafka offset.  The
  * payload is copied, and its length fits (log_note_length_fits).  After REPLICA_OK the applier
  * reports the outcome: note(), or leadership_changed(). */
 enum replica_result replica_propose_note(struct replica_group *group, const uint8_t *payload,

@@ -32,18 +32,14 @@ static void write_ahead_failed(void *owner, int result)
     replica_manager_disk_failed(owner, result);
 }
 
-void replica_manager_begin_write_ahead(struct replica_manager *manager, uint64_t salt,
-                                       bool keeps_notes)
+void replica_manager_begin_write_ahead(struct replica_manager *manager, uint64_t salt)
 {
     const struct log_wal_options options = {
         .directory = manager->options.data_directory,
         .shard = manager->shard,
         .salt = salt,
-        .keeps_notes = keeps_notes,
         .failed = write_ahead_failed,
         .owner = manager,
     };
-    if (!manager->is_stopping) {
-        log_stream_begin_wal(manager->stream, &options);
-    }
+    log_stream_begin_wal(manager->stream, &options);
 }

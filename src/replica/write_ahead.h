@@ -13,9 +13,7 @@
  * missing `groups`, whose disk may come back.  Blocks.  Returns false with a message in error. */
 bool replica_replay_write_ahead(const char *data_directory, bool may_be_refilled,
                                 bool is_loss_accepted, char *error, size_t error_size);
-/* Lets the manager's groups use a write-ahead stream from now on.  salt is unpredictable;
- * keeps_notes is that of log_wal_options. */
-void replica_manager_begin_write_ahead(struct replica_manager *manager, uint64_t salt,
-                                       bool keeps_notes);
+/* Lets the manager's groups use a write-ahead stream from now on.  salt is unpredictable. */
+void replica_manager_begin_write_ahead(struct replica_manager *manager, uint64_t salt);
 
 #endif

@@ -34,39 +34,6 @@ void share_state_encode(const share_state *state, struct wire_writer *writer)
     share_snapshot_value_record_encode(state, FIELDS_VERSION, writer);
 }
 
-static void add_batch(share_state *state, int64_t first_offset, int64_t end_offset,
-                      enum stored_state stored, int delivery_count)
-{
-    if (first_offset == end_offset || (stored == STORED_AVAILABLE && delivery_count == 0)) {
-        return;
-    }
-    state->state_batches[state->state_batches_count++] =
-        (state_batch){.first_offset = first_offset,
-                      .last_offset = end_offset - 1,
-                      .delivery_state = (int8_t)stored,
-                      .delivery_count = (int16_t)delivery_count};
-}
-
-static void encode_batches(share_state state, const struct share_window *window,
-                           struct wire_writer *writer)
-{
-    int64_t offset = share_window_start_offset(window);
-    state.start_offset = offset;
-    state.state_batches = memory_allocate(2 * (size_t)window->ranges.count * sizeof(state_batch));
-    state.state_batches_count = 0;
-    for (uint32_t i = 0; i < window->ranges.count; i++) {
-        const struct share_range *range = &window->ranges.at[i];
-        add_batch(&state, offset, range->first_offset, STORED_ACKNOWLEDGED, 0);
-        add_batch(&state, range->first_offset, range->end_offset,
-                  range->state == SHARE_ARCHIVING ? STORED_ARCHIVING : STORED_AVAILABLE,
-                  range->delivery_count - (range->state == SHARE_ACQUIRED));
-        offset = range->end_offset;
-    }
-    add_batch(&state, offset, window->end_offset, STORED_ACKNOWLEDGED, 0);
-    share_state_encode(&state, writer);
-    memory_free(state.state_batches);
-}
-
 static struct wire_bytes bytes_of(const struct buf *buf)
 {
     return buf != NULL ? (struct wire_bytes){buf->data, (int32_t)buf->length_bytes}
@@ -76,11 +43,6 @@ static struct wire_bytes bytes_of(const struct buf *buf)
 void share_state_encode_window(share_state state, const struct share_window *window,
                                struct wire_writer *writer)
 {
-    if (!window->rules.stores_locks) {
-        require(window->deferred.count == 0);
-        encode_batches(state, window, writer);
-        return;
-    }
     struct wire_writer records;
     wire_writer_init(&records, 256 + 12 * (size_t)window->ranges.count);
     window_encode(window, state.checkpoint_id == 0, &records);

@@ -3,10 +3,9 @@
  * records.h -- the records of __share_group_state: Kafka's ShareSnapshot, one key for each
  * share-partition.
  *
- * The newest value of a key replaces all earlier ones, so plain compaction suffices.  With
- * rules.stores_locks a tagged field replaces Kafka's state batches; a reader that skips it takes
- * all records from the start offset on for unfinished.  Otherwise an acquired record counts as
- * available, with the delivery count that it had before.
+ * The newest value of a key replaces all earlier ones, so plain compaction suffices.  A tagged
+ * field replaces Kafka's state batches; a reader that skips it takes all records from the start
+ * offset on for unfinished.  Old states have the batches instead, and are still read.
  *
  * The checkpoint of the deferred records (deferred.h) is large and seldom changes.  It travels as a
  * field of a state, and is stored under a second key.

@@ -321,9 +321,8 @@ static int64_t isolated_length(const struct share_window *window, const struct s
 int64_t share_window_room(const struct share_window *window)
 {
     const struct share_rules *rules = &window->rules;
-    int64_t exempt =
-        (rules->stores_locks ? min_i64(window->counts.archiving, SHARE_LETTERS_MAX) : 0) +
-        (rules->orders_keys ? window->counts.backing_off : 0);
+    int64_t exempt = min_i64(window->counts.archiving, SHARE_LETTERS_MAX) +
+                     (rules->orders_keys ? window->counts.backing_off : 0);
     return min_i64(rules->unfinished_max + exempt, SHARE_UNFINISHED_MAX) -
            window->counts.unfinished;
 }
@@ -403,7 +402,7 @@ static void lock(struct share_window *window, struct share_claim *claim, struct 
     window->totals.delivered += length_of(range);
     window->totals.redelivered += range->delivery_count > 0 ? length_of(range) : 0;
     claim->records_left -= length_of(range);
-    window->version += window->rules.stores_locks;
+    window->version++;
     window->was_isolated = claim->is_closed;
     range->delivery_count = (int16_t)min_i64(failed_attempts(range) + 1, INT16_MAX);
     range->state = SHARE_ACQUIRED;

@@ -45,10 +45,9 @@ struct share_rules {
     int32_t unfinished_max;
     int32_t backoff_ms; /* before the second attempt; 0: none */
     int32_t backoff_max_ms;
-    int32_t deferred_max; /* 0 without stores_locks */
+    int32_t deferred_max;
     enum share_give_up give_up;
-    bool stores_locks; /* an acquisition raises the version */
-    bool orders_keys;  /* needs stores_locks */
+    bool orders_keys;
 };
 
 enum share_record_state { SHARE_AVAILABLE, SHARE_ACQUIRED, SHARE_ARCHIVING };

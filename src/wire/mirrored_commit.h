@@ -5,7 +5,7 @@
 #ifndef WIRE_MIRRORED_COMMIT_H
 #define WIRE_MIRRORED_COMMIT_H
 
-/* Stands in the place of the leader epoch, from feature level 11 on.  OffsetFetch shows it as -1,
+/* Stands in the place of the leader epoch.  OffsetFetch shows it as -1,
  * unless the request has WithMirrorMarks. */
 #define WIRE_MIRRORED_COMMIT_EPOCH (-10000)
 

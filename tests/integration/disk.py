@@ -42,5 +42,8 @@ class Disk:
         self.order(command)
         wait_for(lambda: self.log().count("obeyed ") > before, f"the disk obeys: {command}")
 
+    def obey_at_start(self, command):
+        self.broker.environment["FAULT_DISK_FIRST"] = command
+
     def log(self):
         return self.log_path.read_text(errors="replace")

@@ -1105,6 +1105,10 @@ __attribute__((constructor)) static void begin(void)
     disk.directory_length = strlen(disk.directory);
     memcpy(disk.parent, disk.directory, sizeof disk.parent);
     *strrchr(disk.parent, '/') = 0;
+    const char *first = getenv("FAULT_DISK_FIRST"); /* a command that is in force before main() */
+    if (first != NULL) {
+        obey(first);
+    }
     start_listening();
     tell("ready\n");
 }

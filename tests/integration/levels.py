@@ -1,11 +1,36 @@
-"""Reads and raises the feature level of a test cluster."""
+"""Reads and raises the feature level of a test cluster, and finds the broker of the release before."""
 import struct
 
-from cluster import wait_for
+import pytest
+
+import release_build
+from cluster import BUILD, wait_for
 from messages import Client
 
 FEATURE = "flotilla.version"
-NEWEST = 17
+FLOOR, NEWEST = 16, 17
+
+
+def released_broker(commit=release_build.BEFORE):
+    if not (release_build.ROOT / ".git").exists():
+        pytest.skip("a source archive has no earlier release")
+    return release_build.broker_of(commit)
+
+
+def use_program(cluster, program):
+    """Takes effect at the next start of each broker."""
+    for broker in cluster.brokers.values():
+        broker.program = program
+    return cluster
+
+
+def start_with_features_off(cluster):
+    """Starts a cluster in which Kafka's features are at level 0. Only the release before founds such a cluster."""
+    keys, cluster.extra = cluster.extra, {"founding_level": 1}
+    use_program(cluster, released_broker()).start()
+    assert not cluster.stop_all()
+    cluster.extra = keys
+    return use_program(cluster, BUILD / "flotillad").start()
 
 
 def level_of(broker):

@@ -1,5 +1,5 @@
-"""Builds the broker of an earlier commit, once, into build-before/. Run as a program, it builds all that the
-tests need, and prints the path of the release before, which released/before.txt names."""
+"""Builds the broker of an earlier commit, once, into build-before/. Run as a program, it builds the release
+before, which released/before.txt names, and prints the path."""
 import fcntl
 import os
 import pathlib
@@ -9,8 +9,6 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 RELEASED = ROOT / "tests" / "integration" / "released"
 BEFORE = (RELEASED / "before.txt").read_text().strip()
-WITHOUT_LEVELS = "cddb2996258cd504552b95115c8868750760a091"  # the last build that knows no feature levels
-WITHOUT_QUEUES = "8b637c783dda2b7f1fb85c92680afb586aa49580"  # the last release that knows no queues
 CACHE = ROOT / "build-before"
 
 
@@ -44,6 +42,4 @@ def broker_of(commit):
 
 
 if __name__ == "__main__":
-    broker_of(WITHOUT_LEVELS)
-    broker_of(WITHOUT_QUEUES)
     print(broker_of(BEFORE))

@@ -3,7 +3,6 @@ import struct
 
 import mirrored
 from cluster import wait_for
-from levels import level_of
 from messages import batch
 from mirrored import marker, plain, transactional
 from mirror_pair import commit, committed, configs
@@ -47,9 +46,8 @@ def fill(cluster, layer, needs_snapshots):
                         plain(START + 6, "copied", leader_epoch=SOURCE_EPOCH), log_start_offset=START)
     mirrored.promote(brokers, topics[1])
     wait_for(lambda: mirrored.read(brokers, topics[1], START), "the promotion")
-    if level_of(cluster.brokers[1]) >= 11:
-        cluster.tool("topic", "configure", topics[1], f"mirror.promoted.from={mirrored.SOURCE}")
-        commit(brokers, topics[0], topics[0], START, committed_leader_epoch=MIRRORED_COMMIT_EPOCH)
+    cluster.tool("topic", "configure", topics[1], f"mirror.promoted.from={mirrored.SOURCE}")
+    commit(brokers, topics[0], topics[0], START, committed_leader_epoch=MIRRORED_COMMIT_EPOCH)
     create_topic(brokers, topics[2], configs={"retention.ms": "-1", **tiered})
     for number, value in enumerate(TIERED_VALUES):
         produce(brokers, topics[2], value, number)

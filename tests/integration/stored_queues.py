@@ -27,8 +27,7 @@ def fill(cluster):
     worker = queue.worker()
     assert worker.take() == [(0, 3, 1)]
     succeed(worker.acknowledge((0, 3, [ACCEPT, RELEASE, ACCEPT, RELEASE])))
-    if level_of(cluster.brokers[1]) >= 12:
-        fill_locks(cluster, brokers)
+    fill_locks(cluster, brokers)
     if level_of(cluster.brokers[1]) >= 17:
         fill_parked(cluster, brokers)
 

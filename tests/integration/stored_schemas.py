@@ -97,10 +97,9 @@ def check_extended(cluster, layer):
 
 
 def fill_layer(cluster, layer, first_id):
-    """Leaves all that the cluster's level allows. Returns the next id."""
+    """Returns the next id."""
     fill(cluster, layer, first_id)
-    is_extended = Registry(cluster.brokers[1]).code("GET", "/import") == 200
-    return fill_extended(cluster, layer, first_id) if is_extended else first_id + IDS_OF_A_LAYER
+    return fill_extended(cluster, layer, first_id)
 
 
 def check_next_id(cluster, layers):

@@ -142,7 +142,9 @@ static void fill(struct broker_shard *shard, void *data)
     }
     if ((report->parts & REPORT_CLUSTER) != 0) {
         report->cluster_id = advertised_cluster_id(shard);
-        report->feature_level = cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA);
+        for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
+            report->feature_levels[feature] = cluster_feature_level(shard->metadata, feature);
+        }
         copy_brokers(shard, report);
         count_partitions(shard, report);
     }

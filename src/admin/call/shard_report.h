@@ -56,7 +56,7 @@ struct shard_report {
     bool metadata_is_loaded;
     uint32_t controller_leader;
     struct uuid cluster_id;
-    int16_t feature_level;
+    int16_t feature_levels[CLUSTER_FEATURES];
     struct vote_census votes; /* zero while the metadata is not loaded */
     struct broker_report *brokers;
     size_t broker_count;

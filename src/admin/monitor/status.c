@@ -77,6 +77,17 @@ static void take_own_votes(struct shard_report *report, uint32_t broker_id,
     }
 }
 
+static void add_levels(json_t *document, const int16_t levels[CLUSTER_FEATURES])
+{
+    json_t *features = json_object();
+    for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
+        json_object_set_new(features, cluster_feature_table[feature].name,
+                            json_integer(levels[feature]));
+    }
+    json_object_set_new(document, "feature_level", json_integer(levels[CLUSTER_FEATURE_FLOTILLA]));
+    json_object_set_new(document, "features", features);
+}
+
 char *status_cluster(struct broker *broker)
 {
     struct readiness readiness;
@@ -103,7 +114,7 @@ char *status_cluster(struct broker *broker)
         (json_int_t)report->controller_leader, "brokers", brokers, "topics",
         (json_int_t)report->topic_count, "partitions", (json_int_t)report->partition_count,
         "leaderless_partitions", (json_int_t)report->leaderless_partition_count);
-    json_object_set_new(document, "feature_level", json_integer(report->feature_level));
+    add_levels(document, report->feature_levels);
     shard_report_free(report);
     json_object_set_new(document, "waits_for",
                         readiness.is_ready ? json_null() : json_string(readiness.waits_for));

@@ -61,18 +61,6 @@ bool rest_ask(struct rest_call *call, const struct call_registry_request *reques
     return rest_has_time(call) && schema_source_ask(call->source, request, answer, &call->failure);
 }
 
-bool rest_check_extended(struct rest_call *call, enum registry_code code, const char *feature)
-{
-    const struct call_registry_request request = {.action = REGISTRY_GET_SETTINGS};
-    struct registry_answer answer;
-    bool is_extended =
-        rest_ask(call, &request, &answer) &&
-        (answer.response.is_extended ||
-         schema_failure_set(&call->failure, (int)code, "%s " REGISTRY_NEEDS_UPGRADE, feature));
-    registry_answer_free(&answer);
-    return is_extended;
-}
-
 static enum rest_step visit_page(struct rest_call *call, const struct call_registry_response *page,
                                  rest_visitor *visit, void *context)
 {

@@ -37,8 +37,6 @@ bool rest_has_time(struct rest_call *call);
 /* Asks the registry's leader.  The caller frees the answer in every case. */
 bool rest_ask(struct rest_call *call, const struct call_registry_request *request,
               struct registry_answer *answer);
-/* Fails with the code below feature level 12, where the leader would not see the newer fields. */
-bool rest_check_extended(struct rest_call *call, enum registry_code code, const char *feature);
 
 enum rest_step { REST_GO_ON, REST_DONE, REST_FAILED };
 typedef enum rest_step rest_visitor(struct rest_call *call,

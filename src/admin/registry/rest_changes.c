@@ -112,7 +112,7 @@ static bool drop_idle_normalize(struct rest_call *call, struct wish *wish)
     const struct call_registry_request request = rest_request(call, REGISTRY_GET_SETTINGS);
     struct registry_answer answer;
     bool is_read = rest_ask(call, &request, &answer);
-    if (is_read && !(answer.response.is_extended && *call->path.subject != '\0') &&
+    if (is_read && *call->path.subject == '\0' &&
         !wire_string_equal(answer.response.normalize, "true")) {
         wish->normalize = "";
     }
@@ -133,10 +133,7 @@ static json_t *describe_setting(const char *name, struct wire_string value,
 static json_t *put_setting(struct rest_call *call, const struct setting *setting)
 {
     struct wish wish = {.normalize = ""};
-    if (!read_wish(call, setting, &wish) || !drop_idle_normalize(call, &wish) ||
-        ((*wish.normalize != '\0' || *wish.policy != '\0') &&
-         !rest_check_extended(call, setting->invalid,
-                              "A config with normalize or compatibilityPolicy"))) {
+    if (!read_wish(call, setting, &wish) || !drop_idle_normalize(call, &wish)) {
         return NULL;
     }
     struct call_registry_request request = rest_request(call, setting->action);
@@ -206,9 +203,6 @@ json_t *rest_serve_import(struct rest_call *call)
     if (reserves && (id <= 0 || id >= INT32_MAX)) {
         schema_failure_set(&call->failure, MHD_HTTP_BAD_REQUEST,
                            "The body needs maxId from 1 to %d.", INT32_MAX - 1);
-        return NULL;
-    }
-    if (!rest_check_extended(call, REGISTRY_NOT_PERMITTED, "A reservation")) {
         return NULL;
     }
     const struct call_registry_request request = {

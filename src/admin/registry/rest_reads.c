@@ -239,7 +239,7 @@ json_t *rest_get_schema(struct rest_call *call)
         if (!rest_ask(call, &request, &answer)) {
             json_decref(description);
             description = NULL;
-        } else if (answer.response.is_extended) {
+        } else {
             json_object_set_new(description, "maxId", json_integer(answer.response.highest_id));
         }
         registry_answer_free(&answer);

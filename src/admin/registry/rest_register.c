@@ -88,9 +88,7 @@ static bool read_settings(struct rest_call *call, struct candidate *candidate)
         candidate->is_importing = wire_string_equal(answer.response.mode, "IMPORT");
         candidate->is_writable = wire_string_equal(answer.response.mode, "READWRITE");
         candidate->is_lenient = wire_string_equal(answer.response.policy, "LENIENT");
-        /* Older brokers would refuse the ids of a companion when they validate records. */
         candidate->allows_companions =
-            answer.response.is_extended &&
             strlen(call->path.subject) + REGISTRY_COMPANION_BYTES <= REGISTRY_NAME_BYTES_MAX;
         candidate->normalizes =
             rest_flag(call, "normalize") || wire_string_equal(answer.response.normalize, "true");
@@ -164,8 +162,7 @@ static bool read_sent(struct rest_call *call, struct candidate *candidate)
         .references_count = (int32_t)json_array_size(references),
         .metadata = bytes_of(candidate->metadata),
     };
-    return candidate->metadata == NULL ||
-           rest_check_extended(call, REGISTRY_INVALID_SCHEMA, "A schema with metadata");
+    return true;
 }
 
 /* Does the same, and reads the subject.  filter: of the versions that references may name. */
@@ -672,8 +669,7 @@ json_t *rest_check_import(struct rest_call *call)
 {
     struct candidate candidate;
     struct registry_answer answer = {0};
-    bool fits = read_sent(call, &candidate) &&
-                rest_check_extended(call, REGISTRY_NOT_PERMITTED, "The check of an import");
+    bool fits = read_sent(call, &candidate);
     struct call_registry_request request = registration_of(call);
     request.schema = candidate.sent;
     request.is_dry_run = true;

@@ -200,7 +200,7 @@ add_problem(struct findings *findings, enum problem problem, const char *format,
                                     "remedy", row->remedy));
 }
 
-/* An older release tells no reason.  A reason that quotes the archive may be invalid UTF-8. */
+/* A reason that quotes the archive may be invalid UTF-8. */
 static void add_backup_failure(struct findings *findings, const struct view_broker *broker)
 {
     const struct wire_string told = broker->report.backup_failure;

@@ -9,6 +9,7 @@
 #include "admin/view/view_layout.h"
 #include "admin/view/view_metrics.h"
 #include "base/memory.h"
+#include "wire/measure_lag.h"
 
 #include <microhttpd.h>
 #include <pthread.h>
@@ -67,10 +68,10 @@ static void collect_reports(const struct observer *observer, struct cluster_view
     size_t count = 0;
     for (size_t i = 0; i < view->broker_count; i++) {
         struct view_broker *broker = &view->brokers[i];
-        if (broker->id == view->own_id || (asks_all && broker->is_live && !broker->is_too_old)) {
+        if (broker->id == view->own_id || (asks_all && broker->is_live)) {
             calls[count++] = report_call(broker, true);
         } else if (asks_all) {
-            broker->report_state = broker->is_live ? REPORT_TOO_OLD : REPORT_DOWN;
+            broker->report_state = REPORT_DOWN;
         }
     }
     if (count > 0) {
@@ -81,8 +82,7 @@ static void collect_reports(const struct observer *observer, struct cluster_view
         if (calls[i].error == WIRE_ERROR_NONE) {
             view_take_report(view, broker, calls[i].response);
         } else {
-            broker->report_state =
-                calls[i].error == WIRE_ERROR_UNSUPPORTED_VERSION ? REPORT_TOO_OLD : REPORT_SILENT;
+            broker->report_state = REPORT_SILENT;
         }
     }
 }
@@ -116,7 +116,7 @@ static void measure_lag(const struct observer *observer, struct cluster_view *vi
             calls[count++] = (struct broker_call){
                 .broker_id = view->brokers[i].id,
                 .type = MEASURE_LAG_TYPE,
-                .version = view->brokers[i].lag_version,
+                .version = MEASURE_LAG_VERSION_MAX,
                 .body = lag_question_encode(&questions[i]),
             };
         }

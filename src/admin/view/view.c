@@ -165,9 +165,7 @@ void view_take_report(struct cluster_view *view, struct view_broker *broker, str
     }
     const struct survey_broker_response report = broker->backlogs;
     broker->report = report;
-    if (broker->report_version >= 4) { /* newer than the last ping */
-        broker->fitness = fitness_from_wire(report.fitness);
-    }
+    broker->fitness = fitness_from_wire(report.fitness); /* newer than the last ping */
     for (int32_t i = 0; i < report.shards_count; i++) {
         const struct survey_broker_response_shard *shard = &report.shards[i];
         broker->is_short_of_room = broker->is_short_of_room || shard->is_short_of_room;
@@ -399,7 +397,6 @@ const char *view_gap(const struct view_broker *broker)
     static const char *const reasons[] = {
         [REPORT_DOWN] = "is down",
         [REPORT_SILENT] = "does not answer",
-        [REPORT_TOO_OLD] = "runs an older release",
     };
     return reasons[broker->has_missed_lag ? REPORT_SILENT : broker->report_state];
 }

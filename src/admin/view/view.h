@@ -40,23 +40,20 @@ enum view_report_state {
     REPORT_GIVEN,
     REPORT_DOWN,
     REPORT_SILENT,
-    REPORT_TOO_OLD
 };
 
 struct view_broker {
     uint32_t id;
     const char *address; /* for clients */
     const char *rack;
-    const char *version; /* NULL: unknown, as the next field */
-    const char *admin;
+    const char *version; /* NULL: unknown */
+    const char *admin;   /* NULL: unknown */
     bool is_live;
     bool is_leaving;
     bool is_starting; /* also when the mark of a drain hides that verdict */
     enum fitness fitness;
-    bool is_too_old; /* for reports */
     bool is_sole_controller;
     int16_t report_version;
-    int16_t lag_version; /* of MeasureLag */
     int64_t replicas;
     int64_t leaders;
     int64_t replicas_without_vote;
@@ -71,7 +68,8 @@ struct view_broker {
     int64_t failed_replicas;
     int64_t diverged_directories;
     int64_t upload_lag_ms; /* the highest of its shards */
-    int64_t objects_ahead; /* of tiered storage, as the next two */
+    /* Findings of tiered storage: */
+    int64_t objects_ahead;
     int64_t paused_retentions;
     int64_t lost_objects;
     bool is_short_of_room;

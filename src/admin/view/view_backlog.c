@@ -9,15 +9,13 @@
 
 #include <stdlib.h>
 
-#define FIRST_REPORT_VERSION 8
-
 /* One queue's use of one partition. */
 struct view_share {
     int64_t raft_group_id;                               /* first */
     const struct survey_broker_response_share *reported; /* NULL: not by its leader */
     bool is_stored;
-    int32_t leader_epoch; /* of the last report, as the next */
-    int64_t finished;     /* sum of its outcomes */
+    int32_t leader_epoch; /* in the last report */
+    int64_t finished;     /* sum of the outcomes in that report */
     /* A leader may tell outcomes that it never stores.  The highest ones pass from view to view, so
      * that no counter falls under the next leader. */
     struct share_outcomes outcomes;
@@ -36,8 +34,7 @@ static void ask_leader(const struct cluster_view *view, const struct view_partit
 {
     const struct view_broker *leader =
         partition != NULL ? view_broker(view, partition->leader) : NULL;
-    if (leader != NULL && leader->is_live && leader->report_state == REPORT_NOT_ASKED &&
-        leader->report_version >= FIRST_REPORT_VERSION) {
+    if (leader != NULL && leader->is_live && leader->report_state == REPORT_NOT_ASKED) {
         is_asked[leader - view->brokers] = true;
     }
 }

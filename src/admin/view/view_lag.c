@@ -75,7 +75,7 @@ static void list_positions(struct cluster_view *view, struct view_group *group,
 
 static bool may_be_asked(const struct view_broker *broker)
 {
-    return broker != NULL && broker->is_live && !broker->is_too_old && view_gap(broker) == NULL;
+    return broker != NULL && broker->is_live && view_gap(broker) == NULL;
 }
 
 /* Returns the leader, else a replica in sync with it, else NULL. */
@@ -156,7 +156,7 @@ struct buf *lag_question_encode(const struct lag_question *question)
     }
     struct wire_writer writer;
     wire_writer_init(&writer, question->count * sizeof *request.places);
-    measure_lag_request_encode(&request, question->broker->lag_version, &writer);
+    measure_lag_request_encode(&request, MEASURE_LAG_VERSION_MAX, &writer);
     memory_free(request.places);
     return wire_writer_take(&writer);
 }
@@ -175,7 +175,7 @@ void view_take_lag(struct cluster_view *view, const struct lag_question *questio
     struct measure_lag_response response;
     arena_init(&arena, question->count * sizeof *response.places + 64);
     wire_cursor_init(&cursor, body->data, body->length_bytes, &arena);
-    bool is_read = measure_lag_response_decode(&response, question->broker->lag_version, &cursor) &&
+    bool is_read = measure_lag_response_decode(&response, MEASURE_LAG_VERSION_MAX, &cursor) &&
                    (size_t)response.places_count == question->count;
     question->broker->has_missed_lag = !is_read;
     for (size_t i = 0; is_read && i < question->count; i++) {

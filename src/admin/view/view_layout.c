@@ -37,15 +37,13 @@ static const char *keep_address(struct cluster_view *view, const char *host, uin
 static void lay_profile(struct cluster_view *view, struct view_broker *broker,
                         const struct peer_profile *profile)
 {
-    broker->version = profile->build[0] != 0 ? keep(view, profile->build) : NULL;
+    broker->version = keep(view, profile->build);
     broker->admin = profile->admin_port != 0
                         ? keep_address(view, profile->admin_host, profile->admin_port)
                         : NULL;
     broker->is_sole_controller = profile->is_sole_controller;
-    broker->is_too_old = !peer_profile_serves(profile, SURVEY_BROKER_TYPE, 0);
     broker->report_version =
         peer_profile_highest(profile, SURVEY_BROKER_TYPE, SURVEY_BROKER_VERSION_MAX);
-    broker->lag_version = peer_profile_highest(profile, MEASURE_LAG_TYPE, 1);
 }
 
 static void lay_broker(struct broker_shard *shard, struct cluster_view *view,

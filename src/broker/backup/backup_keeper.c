@@ -10,7 +10,6 @@
 #include "broker/backup/backup_job.h"
 #include "broker/controller/controller.h"
 #include "broker/ownership/archive_owner.h"
-#include "cluster/feature.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -257,12 +256,6 @@ static bool awaits_restore(const struct backup_keeper *keeper)
     return backup_scope_is_unfinished(&keeper->scope, newest_whole(keeper) != NULL);
 }
 
-static bool has_level(const struct broker_shard *shard)
-{
-    return cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
-           CLUSTER_LEVEL_ARCHIVE;
-}
-
 /* Returns the time since a back-up has become due, or a negative number.  A cluster without topics
  * may be waiting for its restore. */
 static int64_t lateness_ms(const struct backup_keeper *keeper)
@@ -315,8 +308,7 @@ static void tick(struct broker_shard *shard)
     counter_set(&shard->stats.backup_is_overdue, is_overdue(keeper));
     counter_set(&shard->stats.backup_unknown_bytes, keeper->unknown.bytes);
     /* The first registration gives the cluster its id. */
-    if (keeper->term == 0 || keeper->job != NULL || !has_level(shard) ||
-        cluster_broker_count(shard->metadata) == 0) {
+    if (keeper->term == 0 || keeper->job != NULL || cluster_broker_count(shard->metadata) == 0) {
         return;
     }
     if (is_due(keeper)) {
@@ -338,10 +330,8 @@ static enum wire_error check(struct broker_shard *shard, bool begins_job, const 
         *message = "The controller has no leader.";
         return WIRE_ERROR_NOT_CONTROLLER;
     }
-    if (keeper == NULL || !has_level(shard)) {
-        *message = keeper == NULL
-                       ? "Backups need archive_url in the config of every broker."
-                       : "Backups need flotilla.version 5: run `flotilla cluster upgrade`.";
+    if (keeper == NULL) {
+        *message = "Backups need archive_url in the config of every broker.";
         return WIRE_ERROR_INVALID_CONFIG;
     }
     if (keeper->summaries == NULL && keeper->failure[0] != '\0') {

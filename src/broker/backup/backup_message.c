@@ -8,13 +8,10 @@
 #include "broker/backup/backup_pins.h"
 #include "broker/backup/backup_round.h"
 #include "broker/call/peer_notify.h"
-#include "broker/peer/peer_link.h"
-#include "broker/peer/peer_profile.h"
 #include "broker/route/shard_call.h"
 #include "broker/state/broker_shard.h"
 
-#define VERSION 0
-#define PROOF_VERSION 1 /* has the same fields */
+#define VERSION 0 /* version 1 has the same fields */
 
 struct message {
     struct tell_backup_request body;
@@ -57,16 +54,6 @@ bool backup_message_serve(struct broker_shard *shard, uint32_t from_broker_id,
         }
     }
     return true;
-}
-
-bool backup_message_is_served(const struct broker_shard *shard, uint32_t broker_id,
-                              const struct tell_backup_request *body)
-{
-    if (body->kind != BACKUP_PROVE || broker_id == shard->broker_id) {
-        return true;
-    }
-    const struct peer_profile *profile = peer_link_profile(shard->links, broker_id);
-    return profile != NULL && peer_profile_serves(profile, TELL_BACKUP_TYPE, PROOF_VERSION);
 }
 
 void backup_message_send(struct broker_shard *shard, uint32_t broker_id,

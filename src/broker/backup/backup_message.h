@@ -12,9 +12,6 @@
 
 struct broker_shard;
 
-/* Returns false when the broker's release does not know this kind of call. */
-bool backup_message_is_served(const struct broker_shard *shard, uint32_t broker_id,
-                              const struct tell_backup_request *body);
 /* The message may get lost.  A message to this broker skips the network, and arrives later. */
 void backup_message_send(struct broker_shard *shard, uint32_t broker_id,
                          const struct tell_backup_request *body);

@@ -76,11 +76,6 @@ static void send_call(const struct leader_call *leader_call, uint32_t broker_id)
 {
     const struct entry_call *call = container_of(leader_call, struct entry_call, call);
     struct tell_backup_request body = backup_plan_call(call->round->plan, call->entry);
-    if (!backup_message_is_served(leader_call->shard, broker_id, &body)) {
-        /* An older release proves nothing.  This broker answers so in its place. */
-        body = (struct tell_backup_request){.kind = BACKUP_ANSWER};
-        broker_id = leader_call->shard->broker_id;
-    }
     body.call_id = leader_call->id;
     backup_message_send(leader_call->shard, broker_id, &body);
 }

@@ -9,7 +9,6 @@
 #include "broker/balancer/internal_replicas.h"
 #include "broker/controller/controller.h"
 #include "broker/peer/live_brokers.h"
-#include "cluster/feature.h"
 
 #include <inttypes.h>
 
@@ -256,8 +255,6 @@ static void plan_if_due(struct broker_shard *shard, uint64_t digest)
         balancer->refusal.error = WIRE_ERROR_NONE;
         begin_plan(shard, balancer->ordered_scope);
     } else if (config->auto_balance != AUTO_BALANCE_OFF &&
-               cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
-                   CLUSTER_LEVEL_BALANCE &&
                (has_changed || now_ns >= balancer->auto_plan_ns)) {
         /* Running moves cannot change, so a plan around them would move other replicas in vain. */
         bool evens_out =

@@ -78,7 +78,7 @@ struct broker_config {
 
     struct broker_config_member *controllers; /* the brokers that found the cluster */
     size_t controller_count;
-    uint32_t founding_level; /* highest feature level of a new cluster; 0: the newest */
+    uint32_t founding_level; /* feature level of a new cluster; 0: the newest */
     uint32_t founding_transaction_version;
     char *founding_cluster_id_text;
     struct uuid founding_cluster_id; /* the parsed text; zero: a random one */

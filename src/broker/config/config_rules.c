@@ -11,6 +11,7 @@
 #include "broker/config/identity.h"
 #include "broker/config/listener_rules.h"
 #include "cluster/cluster.h"
+#include "cluster/feature.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -361,6 +362,11 @@ void broker_config_warn(const struct broker_config *config)
         trace_warn("The key %s has no effect, because listeners has an entry of the same purpose: "
                    "remove the key",
                    config->displaced_key);
+    }
+    if (config->founding_level != 0 && config->founding_level < CLUSTER_LEVEL_FLOOR) {
+        trace_warn("The key founding_level counts as %d, because no cluster runs below that level: "
+                   "remove the key",
+                   CLUSTER_LEVEL_FLOOR);
     }
     warn_of_idle_guards(config);
     if (config->fault_injection) {

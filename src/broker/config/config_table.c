@@ -30,13 +30,14 @@ static const struct config_row rows[] = {
          "the "
          "same list; a broker that joins later names any running brokers. Empty: this broker "
          "alone."),
-    UINT("founding_level", founding_level, "0", 0, INT16_MAX, "",
-         "Highest feature level (flotilla.version) at which this broker founds a new cluster. 0: "
-         "the newest. A lower level lets older releases join. An existing cluster keeps its level. "
-         "Do not remove this key from a config with founding_cluster_id."),
+    UINT(
+        "founding_level", founding_level, "0", 0, INT16_MAX, "",
+        "Feature level (flotilla.version) of a new cluster. 0: the newest. 16 lets the release "
+        "before join, and lower values count as 16. Give all controllers the same value. No effect "
+        "on a cluster that exists."),
     UINT("founding_transaction_version", founding_transaction_version, "2", 0, 2, "",
-         "Highest level of transaction.version at which this broker founds a new cluster. Below 2, "
-         "clients use transactions v1. No effect on a cluster that exists."),
+         "Level of transaction.version in a new cluster. Below 2, clients use transactions v1. "
+         "Give all controllers the same value. No effect on a cluster that exists."),
     TEXT(
         "founding_cluster_id", founding_cluster_id_text, "", "",
         "Cluster id that a new cluster tells its clients, in Kafka's form of 22 characters. Empty: "
@@ -49,8 +50,7 @@ static const struct config_row rows[] = {
          "until flotillad --init has prepared it."),
     UINT("shards", shards, "0", 0, 64, "",
          "Threads that serve requests. 0: one for each processor that the broker may use (affinity "
-         "and control groups count), at most 16. Builds without feature level 8 refuse a peer with "
-         "more."),
+         "and control groups count), at most 16."),
     TEXT("log_level", log_level, "info", "",
          "Lowest level of log lines that the broker writes: debug, info, warn or error."),
 
@@ -425,8 +425,7 @@ static const struct config_row rows[] = {
          "Time for which a broker must be back before leaderships are transferred to it, and the "
          "time between two checks."),
     WORD("auto_balance", auto_balance, auto_balances, "off", "",
-         "Moves that the controller leader starts by itself, from feature level 8 on. repair: for "
-         "racks, dead brokers, "
+         "Moves that the controller leader starts by itself. repair: for racks, dead brokers, "
          "filling disks and preferred_leader_rack. all: also to even out topics, bytes and load."),
     UINT("auto_balance_interval_ms", auto_balance_interval_ms, "300000", 100, INT32_MAX, "",
          "Time between two plans of auto_balance while no broker comes or goes. A plan uses the "

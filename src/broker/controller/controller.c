@@ -95,8 +95,7 @@ static enum replica_result skip_ids_if_due(struct controller *controller)
     struct wire_writer record;
     uint64_t base_offset = 0;
     wire_writer_init(&record, 32);
-    cluster_plan_skip_ids(controller->shard->metadata,
-                          replica_group_ends_with_recovery(controller->group),
+    cluster_plan_skip_ids(replica_group_ends_with_recovery(controller->group),
                           io_random(controller->shard->loop), &record);
     struct buf *value = wire_writer_take(&record);
     enum replica_result result = append(controller, value, &base_offset);

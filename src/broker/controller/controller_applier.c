@@ -25,7 +25,6 @@
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
-#include "cluster/feature.h"
 #include "replica/recovery.h"
 #include "wire/batch.h"
 
@@ -127,19 +126,11 @@ static void end_replay(struct controller *controller)
 
 /* ---- Ids that lost records may have given out ---- */
 
-static bool skips_at_random(const struct cluster_metadata *metadata)
-{
-    return cluster_feature_level(metadata, CLUSTER_FEATURE_FLOTILLA) >= CLUSTER_LEVEL_RECOVERY;
-}
-
-/* Nothing tells a restart from a start of all brokers on older copies of their directories.  Only
- * a random skip helps then, so lower feature levels wait for a sign of a copy. */
+/* Returns true unless this process began with an empty directory.  If all brokers start on older
+ * copies of their directories, that looks like any restart, and ids would be given out twice. */
 static bool may_run_on_copy(const struct broker_shard *shard)
 {
     const struct data_directory *directory = &shard->broker->directory;
-    if (!skips_at_random(shard->metadata)) {
-        return shard->config->controller_count <= 1 && directory->is_renewed;
-    }
     bool was_empty = directory->is_loss_accepted && !directory->is_renewed;
     return !was_empty;
 }
@@ -184,7 +175,6 @@ static void apply_record(struct controller *controller, const struct wire_record
         apply_to(controller->replayed, data, length, &change);
         return;
     }
-    bool skipped_at_random = skips_at_random(shard->metadata);
     take_update(shard, METADATA_RECORD, data, length, &change);
     post_metadata(shard, METADATA_RECORD, buf, data, length);
     if (change.kind == CLUSTER_CHANGE_BROKER) {
@@ -192,9 +182,6 @@ static void apply_record(struct controller *controller, const struct wire_record
     }
     controller->has_skipped_ids |=
         controller->leadership.is_leader && change.kind == CLUSTER_CHANGE_IDS_SKIPPED;
-    if (!skipped_at_random && skips_at_random(shard->metadata)) {
-        decide_skip(controller);
-    }
 
     struct controller_proposal *proposal = take_proposal(controller, base_offset);
     if (proposal != NULL) {

@@ -41,7 +41,6 @@ struct controller {
     struct list refused;   /* completed at the end of the turn */
     struct io_turn_hook hook;
     struct controller_addresses addresses;
-    uint64_t founders_due_ns; /* end of the wait for their profiles; 0: no wait has begun */
 };
 
 extern const struct applier_type controller_applier_type;

@@ -214,7 +214,7 @@ void controller_maintenance_note_lost(struct controller_maintenance *maintenance
     }
     const struct broker_shard *shard = maintenance->shard;
     if (controller_is_leader(shard) && shard->controller->group != NULL &&
-        member_has_lost_vote(shard, shard->controller->group, broker_id)) {
+        member_has_lost_vote(shard->controller->group, broker_id)) {
         maintenance->lost = broker_id; /* the next pass forgets it if it is no voter */
     }
 }

@@ -5,96 +5,20 @@
 #include "broker/controller/feature_levels.h"
 
 #include "base/memory.h"
-#include "base/trace.h"
-#include "broker/controller/controller_applier.h"
 #include "broker/controller/founding.h"
 #include "broker/controller/own_profile.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_shard.h"
 
-#include <inttypes.h>
-#include <string.h>
-
-#define FOUNDER_WAIT_NS 3000000000ull
-
-static bool has_waited_for_founder(struct broker_shard *shard, uint32_t broker_id)
+bool feature_levels_write_first(const struct broker_shard *shard, struct wire_writer *record)
 {
-    struct controller *controller = shard->controller;
-    uint64_t now_ns = io_now_ns(shard->loop);
-    if (controller->founders_due_ns == 0) {
-        controller->founders_due_ns = now_ns + FOUNDER_WAIT_NS;
+    const struct cluster_metadata *metadata = shard->metadata;
+    bool is_new = cluster_features_epoch(metadata) == 0 && cluster_broker_count(metadata) == 0;
+    int16_t levels[CLUSTER_FEATURES] = {[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_FLOOR};
+    for (enum cluster_feature feature = 0; is_new && feature < CLUSTER_FEATURES; feature++) {
+        levels[feature] = own_founding_level(shard->config, feature);
     }
-    if (now_ns < controller->founders_due_ns) {
-        return false;
-    }
-    trace_warn("the new cluster begins at the lowest feature level, because broker %" PRIu32
-               " cannot be reached: the level rises when the last founder joins",
-               broker_id);
-    return true;
-}
-
-/* Lowers the levels to the offer of another broker.  Returns false when its offer is unknown. */
-static bool lower_to_offer(const struct broker_shard *shard, uint32_t broker_id,
-                           int16_t levels[CLUSTER_FEATURES])
-{
-    if (broker_id == shard->broker_id) {
-        return true;
-    }
-    const struct peer_profile *profile = peer_link_profile(shard->links, broker_id);
-    if (profile == NULL) {
-        memset(levels, 0, CLUSTER_FEATURES * sizeof levels[0]);
-        return false;
-    }
-    for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
-        if (profile->features[feature].founding_level < levels[feature]) {
-            levels[feature] = profile->features[feature].founding_level;
-        }
-    }
-    return true;
-}
-
-bool feature_levels_are_open(const struct broker_shard *shard, const struct cluster_broker *joiner)
-{
-    if (cluster_features_epoch(shard->metadata) > 0 ||
-        cluster_broker_find(shard->metadata, joiner->id) != NULL) {
-        return false;
-    }
-    const struct data_directory_founder *founders = NULL;
-    uint32_t count = founding_founders(shard->founding, &founders);
-    for (uint32_t i = 0; i < count; i++) {
-        if (founders[i].broker_id == joiner->id &&
-            uuid_equal(&founders[i].directory_id, &joiner->directory.id)) {
-            return true;
-        }
-    }
-    return cluster_broker_count(shard->metadata) == 0;
-}
-
-bool feature_levels_of_founders(struct broker_shard *shard, uint32_t joiner_id,
-                                int16_t levels[CLUSTER_FEATURES])
-{
-    const struct data_directory_founder *founders = NULL;
-    uint32_t count = founding_founders(shard->founding, &founders);
-    uint32_t missing_id = 0;
-    struct peer_profile own;
-    peer_profile_own(shard, &own);
-    for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
-        levels[feature] = own.features[feature].founding_level;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        if (!lower_to_offer(shard, founders[i].broker_id, levels)) {
-            missing_id = missing_id == joiner_id ? missing_id : founders[i].broker_id;
-        }
-    }
-    const struct cluster_broker *broker = NULL;
-    size_t position = 0;
-    while ((broker = cluster_broker_next(shard->metadata, &position)) != NULL) {
-        (void)lower_to_offer(shard, broker->id, levels);
-    }
-    /* The registration of a founder may be the last occasion, so it waits for that founder's offer.
-     */
-    return missing_id == 0 ||
-           (missing_id != joiner_id && has_waited_for_founder(shard, missing_id));
+    return cluster_features_write_raise(metadata, levels, record);
 }
 
 /* Appends nothing for a broker that is down: it may come back with any build. */

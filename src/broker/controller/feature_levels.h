@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * feature_levels.h -- finds out from the brokers' profiles which feature levels the cluster can
- * have.
+ * feature_levels.h -- chooses the feature levels of a new cluster, and finds out from the brokers'
+ * profiles how far they can rise.
  *
  * Locality: shard 0.
  */
@@ -12,16 +12,10 @@
 
 struct broker_shard;
 
-/* Returns true when this registration belongs to the founding of a cluster without levels: it is
- * the first of all, or the first of a founder. */
-bool feature_levels_are_open(const struct broker_shard *shard, const struct cluster_broker *joiner);
-
-/* Finds the levels of a new cluster: the highest that all founders and registered brokers offer.  A
- * broker that cannot be reached offers none.  Returns false while the controller leader still waits
- * for such a founder.
- */
-bool feature_levels_of_founders(struct broker_shard *shard, uint32_t joiner_id,
-                                int16_t levels[CLUSTER_FEATURES]);
+/* Writes the levels that must be committed before a registration: the founding levels of this
+ * broker in a new cluster, and CLUSTER_LEVEL_FLOOR in an old one.  Returns false and writes nothing
+ * when they are recorded. */
+bool feature_levels_write_first(const struct broker_shard *shard, struct wire_writer *record);
 
 /* Returns the support of the registered brokers and founders that respond now.  The caller frees it
  * with memory_free(). */

@@ -5,8 +5,6 @@
 #include "broker/controller/membership_step.h"
 
 #include "base/trace.h"
-#include "broker/peer/peer_link.h"
-#include "broker/peer/peer_profile.h"
 #include "broker/state/broker_shard.h"
 #include "replica/recovery.h"
 
@@ -40,13 +38,9 @@ bool member_is_caught_up(const struct replica_group_view *view,
            (member->match_index >= view->commit_index || member->caught_up_ns_ago <= CAUGHT_UP_NS);
 }
 
-bool member_has_lost_vote(const struct broker_shard *shard, const struct replica_group *group,
-                          uint32_t broker_id)
+bool member_has_lost_vote(const struct replica_group *group, uint32_t broker_id)
 {
-    /* The responses of builds without profiles do not tell it. */
-    const struct peer_profile *profile = peer_link_profile(shard->links, broker_id);
-    return (profile != NULL && profile->build[0] == '\0') ||
-           replica_group_is_voteless(group, broker_id);
+    return replica_group_is_voteless(group, broker_id);
 }
 
 static void insert(uint32_t *ids, uint32_t *count, uint32_t id)

@@ -32,8 +32,7 @@ bool member_is_caught_up(const struct replica_group_view *view,
 
 /* Returns true when the Raft responses of a voter confirm its ReadmitReplica.  The request alone
  * may be late, and would then remove a replica that has got its vote since. */
-bool member_has_lost_vote(const struct broker_shard *shard, const struct replica_group *group,
-                          uint32_t broker_id);
+bool member_has_lost_vote(const struct replica_group *group, uint32_t broker_id);
 
 /* Computes the next membership: the present members, with this role for this one broker.  version
  * numbers the decision that the membership follows (docs/internals/design/reassignment.md). Returns

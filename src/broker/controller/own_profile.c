@@ -24,6 +24,21 @@ static void describe_admin(const struct broker_config *config, struct peer_profi
     profile->admin_has_tls = listener_has_tls(admin);
 }
 
+int16_t own_founding_level(const struct broker_config *config, enum cluster_feature feature)
+{
+    const struct cluster_feature_row *row = &cluster_feature_table[feature];
+    if (feature == CLUSTER_FEATURE_TRANSACTION) {
+        return (int16_t)config->founding_transaction_version;
+    }
+    int16_t wanted = (int16_t)config->founding_level;
+    if (feature != CLUSTER_FEATURE_FLOTILLA || wanted == 0 || wanted > row->level_max) {
+        return row->level_max;
+    }
+    return (int16_t)(wanted < row->level_min ? row->level_min : wanted);
+}
+
+/* A broker ends when a profile shows a level beyond its build.  So the profile names the recorded
+ * level, and not the floor: one converted broker must not end all the others of an old cluster. */
 static void describe_features(const struct broker_shard *shard, struct peer_profile *profile)
 {
     for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
@@ -31,24 +46,13 @@ static void describe_features(const struct broker_shard *shard, struct peer_prof
         profile->features[feature] = (struct peer_feature){
             .level_min = row->level_min,
             .level_max = row->level_max,
-            .level = cluster_feature_level(shard->metadata, feature),
-            .founding_level = row->level_max,
+            .level = cluster_feature_recorded_level(shard->metadata, feature),
+            .founding_level = own_founding_level(shard->config, feature),
         };
     }
+    /* After a start, a format above the floor shows the level before the metadata does. */
     struct peer_feature *formats = &profile->features[CLUSTER_FEATURE_FLOTILLA];
-    uint32_t configured = shard->config->founding_level;
-    if (configured != 0 && configured < (uint32_t)formats->level_max) {
-        formats->founding_level = (int16_t)configured;
-    }
-    profile->features[CLUSTER_FEATURE_TRANSACTION].founding_level =
-        (int16_t)shard->config->founding_transaction_version;
-    for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
-        if (formats->founding_level < cluster_feature_table[feature].formats_needed) {
-            profile->features[feature].founding_level = 0;
-        }
-    }
-    /* After a start the directory shows the level before the metadata does. */
-    if (shard->data_format > (uint32_t)formats->level) {
+    if (shard->data_format > DATA_FORMAT_FLOOR && shard->data_format > (uint32_t)formats->level) {
         formats->level = (int16_t)shard->data_format;
     }
 }

@@ -9,8 +9,11 @@
 
 #include "broker/peer/peer_profile.h"
 
+struct broker_config;
 struct broker_shard;
 
 void peer_profile_own(const struct broker_shard *shard, struct peer_profile *profile);
+/* Returns the level that this broker gives a new cluster when it is the first controller leader. */
+int16_t own_founding_level(const struct broker_config *config, enum cluster_feature feature);
 
 #endif

@@ -156,8 +156,7 @@ static void send_request(struct registration *registration)
     request.replicas_max = descriptor_room_replicas(shard->broker->shard_count);
     request.rack = wire_string_from(config->rack != NULL ? config->rack : "");
 
-    /* The lowest version that tells all, because the leader may be an older broker. */
-    int16_t version = request.endpoints_count > 0 || request.credentials_count > 0 ? 1 : 0;
+    int16_t version = REGISTER_BROKER_VERSION_MAX;
     struct wire_writer body;
     wire_writer_init(&body, 256);
     register_broker_request_encode(&request, version, &body);

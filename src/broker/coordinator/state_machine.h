@@ -46,7 +46,7 @@ struct state_machine {
     /* These two replace a follower's state.  After invalid content the state is empty. */
     bool (*restore)(void *state, const uint8_t *content, size_t length);
     void (*reset)(void *state);
-    bool has_optional_snapshot; /* earlier builds hosted the topic without this machine */
+    bool has_optional_snapshot; /* an old snapshot of the topic may lack this machine's part */
 };
 
 /* By enum internal_topic_id. */

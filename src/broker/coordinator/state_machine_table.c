@@ -5,13 +5,12 @@
  */
 #include "broker/coordinator/state_machine.h"
 
-#define INTERNAL_TOPIC(id, name, type, level, machine, ...)                                        \
-    extern const struct state_machine machine;
+#define INTERNAL_TOPIC(id, name, type, machine, ...) extern const struct state_machine machine;
 #include "cluster/internal_topic_table.h"
 #undef INTERNAL_TOPIC
 
 const struct state_machine *const state_machines[] = {
-#define INTERNAL_TOPIC(id, name, type, level, machine, ...) &(machine),
+#define INTERNAL_TOPIC(id, name, type, machine, ...) &(machine),
 #include "cluster/internal_topic_table.h"
 #undef INTERNAL_TOPIC
 };

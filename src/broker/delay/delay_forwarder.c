@@ -476,9 +476,7 @@ static uint64_t announce(struct delay_forwarder *forwarder, struct time_range ti
         return RETRY_NS;
     }
     progress.route.producer_epoch++;
-    progress.route.spreads =
-        cluster_feature_level(forwarder->shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
-        CLUSTER_LEVEL_SHARE_LOCKS;
+    progress.route.spreads = true;
     if (!propose(forwarder, &progress, time.latest_ms)) {
         return RETRY_NS;
     }

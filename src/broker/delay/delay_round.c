@@ -284,7 +284,7 @@ struct buf *delay_round_take_batch(struct delay_round *round, const struct delay
          round->sent++) {
         const struct delay_copy *copy = &round->copies[round->sent];
         struct wire_record record = record_of(round, copy);
-        if (sending->route->spreads) { /* mixed builds must show consumers the same headers */
+        if (sending->route->spreads) { /* an old stored round must repeat the bytes it began with */
             delay_headers_spend(&record, sending->target->delays, &headers);
         }
         size_t position = wire_writer_length(&writer.writer);

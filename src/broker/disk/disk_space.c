@@ -29,9 +29,11 @@ struct disk_space {
     struct broker_shard *shard;
     struct io_work work;
     bool is_looking;
-    bool adjusts_ballast;          /* shard 0 */
-    struct io_free_space measured; /* without the ballast, held or given back */
-    struct io_free_space known;    /* the shard's copy, which no running check writes */
+    bool adjusts_ballast; /* shard 0 */
+    /* Counts the ballast as used also after it was given back.  Its removal thus frees space for
+     * the broker's own files, and does not let producers go on. */
+    struct io_free_space measured;
+    struct io_free_space known; /* the shard's copy, which no running check writes */
     int result;
     uint64_t next_look_bytes; /* of the bytes that the shard has written */
 };
@@ -62,8 +64,8 @@ static void set_short(struct broker_shard *shard, bool is_short,
 
 /* ---- Looking, where it may block ---- */
 
-/* An unknown amount stays unknown. */
-static uint64_t less(uint64_t left, uint64_t taken)
+/* Subtracts down to 0.  UINT64_MAX means an unknown amount, and stays. */
+static uint64_t subtract(uint64_t left, uint64_t taken)
 {
     if (left == UINT64_MAX) {
         return left;
@@ -71,7 +73,7 @@ static uint64_t less(uint64_t left, uint64_t taken)
     return left > taken ? left - taken : 0;
 }
 
-static bool is_plenty(const struct disk_space *looked)
+static bool has_room_for_ballast(const struct disk_space *looked)
 {
     uint64_t reserve = looked->shard->config->disk_reserve_bytes;
     return looked->measured.free_bytes > reserve + reserve / 8 + BALLAST_BYTES &&
@@ -89,15 +91,15 @@ static void look(struct io_work *work)
     }
     bool is_held = ballast_is_there(directory);
     if (!is_held) {
-        measured->free_bytes = less(measured->free_bytes, BALLAST_BYTES);
-        measured->free_files = less(measured->free_files, BALLAST_FILES);
+        measured->free_bytes = subtract(measured->free_bytes, BALLAST_BYTES);
+        measured->free_files = subtract(measured->free_files, BALLAST_FILES);
     }
     if (!looked->adjusts_ballast) {
         return;
     }
     if (is_held && (measured->free_bytes < BALLAST_BYTES || measured->free_files < BALLAST_FILES)) {
         ballast_give_back(directory);
-    } else if (!is_held && is_plenty(looked)) {
+    } else if (!is_held && has_room_for_ballast(looked)) {
         looked->adjusts_ballast = ballast_take(directory) != -EOPNOTSUPP;
     }
 }
@@ -114,15 +116,14 @@ static bool is_short(const struct disk_space *looked)
     return looked->measured.free_bytes <= reserve || looked->measured.free_files <= FILES_MIN;
 }
 
-/* Returns the shard's part of the upper half of the reserve.  Leaders of older builds do not hold
- * back their data, and would use it up. */
+/* Returns the shard's part of the upper half of the reserve. */
 static uint64_t usable_reserve_bytes(const struct disk_space *looked)
 {
     const struct broker_shard *shard = looked->shard;
-    if (shard->data_format < DATA_FORMAT_BALANCE || looked->measured.free_files <= FILES_MIN / 2) {
+    if (looked->measured.free_files <= FILES_MIN / 2) {
         return 0;
     }
-    return less(looked->measured.free_bytes, shard->config->disk_reserve_bytes / 2) /
+    return subtract(looked->measured.free_bytes, shard->config->disk_reserve_bytes / 2) /
            shard->broker->shard_count;
 }
 
@@ -131,9 +132,8 @@ static bool may_recycle(const struct disk_space *looked)
 {
     const struct broker_shard *shard = looked->shard;
     const struct io_free_space *measured = &looked->measured;
-    return shard->data_format >= DATA_FORMAT_RECYCLING && !is_short(looked) &&
-           less(measured->free_bytes, shard->config->disk_reserve_bytes) >=
-               measured->total_bytes / RECYCLING_FREE_DIVISOR;
+    return !is_short(looked) && subtract(measured->free_bytes, shard->config->disk_reserve_bytes) >=
+                                    measured->total_bytes / RECYCLING_FREE_DIVISOR;
 }
 
 static void looked_at(struct io_work *work)

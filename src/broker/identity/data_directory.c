@@ -32,8 +32,10 @@
 
 #define META_MAGIC 0x464c4f54u /* "FLOT" */
 #define META_VERSION_MIN 2
-#define META_VERSION_STARTS 3 /* written for DATA_FORMAT_FIRST */
+#define META_VERSION_STARTS 3
 #define META_VERSION_FORMAT 4
+#define FORMAT_WITHOUT_NUMBER 1 /* of a `meta` below META_VERSION_FORMAT */
+#define FIRST_FORMAT_WITH_CHECKPOINT 3
 #define META_END_BYTES 8 /* format and checksum */
 #define META_BYTES_MAX 4096
 
@@ -77,8 +79,7 @@ static struct buf *meta_encode(const struct data_directory *directory, uint32_t 
     struct wire_writer writer;
     wire_writer_init(&writer, 64);
     wire_write_uint32(&writer, META_MAGIC);
-    wire_write_uint32(&writer,
-                      format > DATA_FORMAT_FIRST ? META_VERSION_FORMAT : META_VERSION_STARTS);
+    wire_write_uint32(&writer, META_VERSION_FORMAT);
     wire_write_uuid(&writer, &directory->cluster_id);
     wire_write_uint32(&writer, directory->broker_id);
     wire_write_uuid(&writer, &directory->id);
@@ -94,9 +95,7 @@ static struct buf *meta_encode(const struct data_directory *directory, uint32_t 
     for (uint32_t i = skipped; i < directory->start_count; i++) {
         wire_write_uuid(&writer, &directory->starts[i]);
     }
-    if (format > DATA_FORMAT_FIRST) {
-        wire_write_uint32(&writer, format);
-    }
+    wire_write_uint32(&writer, format);
     uint32_t crc = crc32c(0, writer.buf->data, wire_writer_length(&writer));
     wire_write_uint32(&writer, crc);
     return wire_writer_take(&writer);
@@ -164,7 +163,7 @@ static bool meta_decode(struct data_directory *directory, const struct buf *cont
                   (version < META_VERSION_STARTS || starts_decode(directory, &cursor));
     }
     directory->format =
-        version >= META_VERSION_FORMAT ? wire_read_uint32(&cursor) : DATA_FORMAT_FIRST;
+        version >= META_VERSION_FORMAT ? wire_read_uint32(&cursor) : FORMAT_WITHOUT_NUMBER;
     is_meta = is_meta && directory->format > (is_later ? DATA_FORMAT_NEWEST : 0);
     size_t checked = content->length_bytes - wire_remaining(&cursor);
     uint32_t crc = wire_read_uint32(&cursor);
@@ -241,8 +240,9 @@ static bool check_readable(const struct data_directory *directory, const char *n
     return false;
 }
 
-/* An older `meta` lacks the last starts, so the cluster would take the whole directory for an older
- * copy.  The checkpoint is the witness of the replicas, so its start is the one to be judged. */
+/* Repairs a `meta` that was put back from an older copy, while the other files are current.  Such a
+ * file lacks the last starts, so the cluster would refuse the whole directory.  The checkpoint
+ * repeats the last start, and is as new as the replicas. */
 static void catch_up_with_checkpoint(struct data_directory *directory)
 {
     struct last_start start = last_start_read(directory->path);
@@ -376,6 +376,20 @@ static bool prepare(struct data_directory *directory, bool holds_lock, char *err
     return true;
 }
 
+/* Takes an old directory to the floor.  Each format only adds to the one before, so `meta` alone
+ * changes.  A full disk ends the start: the shards would write files that `meta` does not announce,
+ * and an old build would overlook them. */
+static int convert(struct data_directory *directory)
+{
+    uint32_t found = directory->format;
+    int result = data_directory_raise_format(directory, DATA_FORMAT_FLOOR);
+    if (result == 0) {
+        trace_info("The data directory had format %" PRIu32 ", and has format %d from now on",
+                   found, DATA_FORMAT_FLOOR);
+    }
+    return result;
+}
+
 /* Records the start durably.  On a full disk the broker starts nevertheless, with the id of the
  * start before, as it does when the list is full. */
 static int note_start(struct data_directory *directory, const struct uuid *start_id)
@@ -420,15 +434,14 @@ static const char *doubt_of(const struct data_directory *directory,
     if (files->meta != 0) {
         return files->meta == -ENOENT ? "meta is missing" : "meta is damaged";
     }
+    bool needs_checkpoint = directory->format >= FIRST_FORMAT_WITH_CHECKPOINT;
     if (files->checkpoint == -ENOENT) {
-        return directory->format < DATA_FORMAT_LOSS_DETECTION ? NULL
-                                                              : COMMIT_CHECKPOINT_NAME
-                   " is missing";
+        return needs_checkpoint ? COMMIT_CHECKPOINT_NAME " is missing" : NULL;
     }
     if (files->checkpoint != 0) {
         return COMMIT_CHECKPOINT_NAME " is damaged";
     }
-    if (files->is_checkpoint_shortened && directory->format >= DATA_FORMAT_LOSS_DETECTION) {
+    if (files->is_checkpoint_shortened && needs_checkpoint) {
         return COMMIT_CHECKPOINT_NAME " is shortened";
     }
     return uuid_equal(&files->owner.directory_id, &directory->id) ? NULL
@@ -487,7 +500,8 @@ static int identity_settle(struct data_directory *directory, const struct identi
 {
     const char *doubt = doubt_of(directory, files);
     if (doubt == NULL && files->checkpoint == 0) {
-        return 0;
+        /* An old format allowed a short file, which must be whole before the conversion. */
+        return files->is_checkpoint_shortened ? commit_checkpoint_arrange(directory->path, 1) : 0;
     }
     struct commit_checkpoint_owner owner =
         doubt != NULL ? take_new_id(directory, files, fresh_id) : owner_of(directory);
@@ -522,7 +536,7 @@ static bool open_directory(struct data_directory *directory, const struct broker
     struct identity_files files;
     *directory = (struct data_directory){
         .path = config->data_directory,
-        .format = DATA_FORMAT_FIRST,
+        .format = DATA_FORMAT_FLOOR,
         .cluster_id = data_directory_cluster_id(config->cluster_name),
         .broker_id = config->broker_id,
     };
@@ -537,6 +551,9 @@ static bool open_directory(struct data_directory *directory, const struct broker
         assume_founders(directory, config);
     }
     const char *name = result != 0 ? COMMIT_CHECKPOINT_NAME : "meta";
+    if (result == 0 && directory->format < DATA_FORMAT_FLOOR) {
+        result = convert(directory);
+    }
     result = result != 0 ? result : note_start(directory, start_id);
     if (result == 0) {
         name = COMMIT_CHECKPOINT_NAME;

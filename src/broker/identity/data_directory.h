@@ -33,24 +33,9 @@
 #define DATA_DIRECTORY_FOUNDERS_MAX 7
 
 /* The formats of a whole directory (docs/internals/design/formats.md).  Each has the number of the
- * feature level that brings it. */
-#define DATA_FORMAT_FIRST 1
-#define DATA_FORMAT_WRITE_AHEAD 2
-#define DATA_FORMAT_LOSS_DETECTION 3   /* `commit-checkpoint` must exist */
-#define DATA_FORMAT_QUEUES 4           /* no new file; logs and snapshots hold new records */
-#define DATA_FORMAT_ARCHIVE 5          /* the same */
-#define DATA_FORMAT_REGISTRY 6         /* the same */
-#define DATA_FORMAT_RECOVERY 7         /* the same */
-#define DATA_FORMAT_BALANCE 8          /* the same */
-#define DATA_FORMAT_OWNERSHIP 9        /* the same */
-#define DATA_FORMAT_BACKUP_DEFAULTS 10 /* the same */
-#define DATA_FORMAT_ORIGINS 11         /* the same */
-#define DATA_FORMAT_SHARE_LOCKS 12     /* the same */
-#define DATA_FORMAT_RECYCLING 13       /* spares, and old bytes behind the end of a segment */
-#define DATA_FORMAT_FOUNDING_ID 14     /* a new version of a controller record */
-#define DATA_FORMAT_GENERATIONS 15     /* a generation for each other broker */
-#define DATA_FORMAT_WITNESSES 16       /* a generation for each other data directory */
-#define DATA_FORMAT_SAFE_DEFAULTS 17   /* logs and snapshots hold new records */
+ * feature level that brings it.  data_directory_open() converts a directory below the floor. */
+#define DATA_FORMAT_FLOOR 16
+#define DATA_FORMAT_SAFE_DEFAULTS 17 /* logs and snapshots hold new records */
 #define DATA_FORMAT_NEWEST DATA_FORMAT_SAFE_DEFAULTS
 
 /* A broker that founded the controller group, with the directory that it had then. */
@@ -97,9 +82,10 @@ struct uuid data_directory_cluster_id(const char *cluster_name);
  * replica.  Other files prove nothing, because a new file system has `lost+found`. */
 bool data_directory_is_used(const char *directory);
 
-/* Locks an existing directory, makes or checks `meta`, and records the start.  fresh_id
- * is the id for a new directory, start_id the id of this start.  Returns false with a message in
- * error; for a directory of another broker or cluster the message names both ids. */
+/* Locks an existing directory, makes or checks `meta`, takes an old directory to DATA_FORMAT_FLOOR,
+ * and records the start.  fresh_id is the id for a new directory, start_id the id of this start.
+ * Returns false with a message in error; for a directory of another broker or cluster the message
+ * names both ids. */
 bool data_directory_open(struct data_directory *directory, const struct broker_config *config,
                          const struct uuid *fresh_id, const struct uuid *start_id, char *error,
                          size_t error_size);

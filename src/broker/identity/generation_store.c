@@ -7,12 +7,11 @@
  * with the highest own generation (8), and ends with a CRC-32C (4).  Between them stand:
  *
  * - others: number of brokers (4), each with broker id (4), directory id (16) and generation (8).
- * - own, from DATA_FORMAT_GENERATIONS on: generation for unlisted brokers (8), number of brokers
- *   (4), each with broker id (4) and generation (4).  From DATA_FORMAT_WITNESSES on, the key of a
- *   directory (own_generations.h) can stand in place of a broker id.
+ * - own: generation for unlisted witnesses (8), number of slots (4), each with the key of a witness
+ *   (4, see own_generations.h) and its generation (4).  Old directories lack this record.
  *
  * The file `generations` is a longer record of the others.  A missing or stale one only weakens the
- * check, so older builds may ignore it.
+ * check.
  */
 #include "broker/identity/generation_store.h"
 
@@ -104,10 +103,8 @@ static int write_records(struct io_file *file, const struct own_generations *own
                                                                    : GENERATIONS_IN_CHECKPOINT_MAX;
     int result = write_and_release(file, others_position(own->highest),
                                    encode_others(own->highest, others, count, OTHERS_RECORD_BYTES));
-    if (result == 0 && own->is_per_broker) {
-        result = write_and_release(file, own_position(own->highest), encode_own(own));
-    }
-    return result;
+    return result != 0 ? result
+                       : write_and_release(file, own_position(own->highest), encode_own(own));
 }
 
 int generation_store_write(const char *directory, const struct own_generations *own,
@@ -162,7 +159,6 @@ static bool decode_own(const uint8_t *record, struct own_generations *own)
 {
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, record, OWN_RECORD_BYTES, NULL);
-    own->is_per_broker = true;
     own->highest = (uint64_t)wire_read_int64(&cursor);
     atomic_store(&own->unlisted, (uint64_t)wire_read_int64(&cursor));
     uint32_t count = wire_read_uint32(&cursor);

@@ -15,11 +15,6 @@ static uint32_t directory_key(const struct uuid *directory_id)
     return crc32c(0, directory_id->bytes, sizeof directory_id->bytes) | DIRECTORY_KEY_BIT;
 }
 
-static uint32_t key_of(const struct own_generations *own, const struct witness *witness)
-{
-    return own->is_per_directory ? directory_key(&witness->directory_id) : witness->broker_id;
-}
-
 /* Returns OWN_GENERATIONS_MAX when no slot has this key.  Key 0 finds a free slot. */
 static uint32_t find_slot(const struct own_generations *own, uint32_t key, uint64_t *slot)
 {
@@ -51,7 +46,7 @@ uint64_t own_generation_to_announce(const struct own_generations *own,
 void own_generation_raise(struct own_generations *own, const struct witness *witness)
 {
     uint64_t slot = 0;
-    uint32_t key = key_of(own, witness);
+    uint32_t key = directory_key(&witness->directory_id);
     uint32_t at = find_slot(own, key, &slot);
     if (at == OWN_GENERATIONS_MAX) {
         at = find_slot(own, 0, &slot);
@@ -62,13 +57,12 @@ void own_generation_raise(struct own_generations *own, const struct witness *wit
     }
 }
 
-static bool is_registered(const struct own_generations *own, uint32_t key,
-                          const struct cluster_metadata *metadata)
+static bool is_registered(uint32_t key, const struct cluster_metadata *metadata)
 {
     size_t position = 0;
     const struct cluster_broker *broker = NULL;
     while ((broker = cluster_broker_next(metadata, &position)) != NULL) {
-        if (key == key_of(own, &(struct witness){broker->id, broker->directory.id})) {
+        if (key == directory_key(&broker->directory.id)) {
             return true;
         }
     }
@@ -83,7 +77,7 @@ void own_generations_make_room(struct own_generations *own, const struct cluster
     }
     for (uint32_t i = 0; i < OWN_GENERATIONS_MAX; i++) {
         slot = atomic_load(&own->slots[i]);
-        if (is_registered(own, (uint32_t)(slot >> 32), metadata)) {
+        if (is_registered((uint32_t)(slot >> 32), metadata)) {
             continue;
         }
         if ((uint32_t)slot > atomic_load(&own->unlisted)) {
@@ -96,8 +90,6 @@ void own_generations_make_room(struct own_generations *own, const struct cluster
 void own_generations_copy(struct own_generations *target, const struct own_generations *source)
 {
     target->highest = source->highest;
-    target->is_per_broker = source->is_per_broker;
-    target->is_per_directory = source->is_per_directory;
     atomic_store(&target->unlisted, atomic_load(&source->unlisted));
     for (uint32_t i = 0; i < OWN_GENERATIONS_MAX; i++) {
         atomic_store(&target->slots[i], atomic_load(&source->slots[i]));

@@ -27,12 +27,11 @@ struct witness {
 
 struct own_generations {
     uint64_t highest;          /* rises whenever any other does, so none is above it */
-    bool is_per_broker;        /* false below DATA_FORMAT_GENERATIONS: no slot is used */
-    bool is_per_directory;     /* false below DATA_FORMAT_WITNESSES; not stored */
     _Atomic bool is_synced;    /* by this process; neither stored nor copied */
     _Atomic uint64_t unlisted; /* the generation for all witnesses without a slot */
     /* A key in the upper half and its generation in the lower, which lasts 400 years.  The key is
-     * a broker id, or a checksum of a directory id with the top bit set.  0: unused. */
+     * a checksum of a directory id with the top bit set, or a broker id in an old file.  0: unused.
+     */
     _Atomic uint64_t slots[OWN_GENERATIONS_MAX];
 };
 

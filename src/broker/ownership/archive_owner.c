@@ -14,7 +14,6 @@
 #include "broker/state/broker_process.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/archive_claim.h"
-#include "cluster/feature.h"
 #include "io/store.h"
 
 #define TICK_NS (250 * NS_PER_MS)
@@ -223,12 +222,6 @@ static void take_step(struct archive_owner *owner)
 
 /* ---- A check ---- */
 
-static bool has_level(const struct broker_shard *shard)
-{
-    return cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
-           CLUSTER_LEVEL_OWNERSHIP;
-}
-
 static bool has_newer_claim(const struct archive_owner *owner)
 {
     return cluster_archive_claim(owner->shard->metadata).epoch != owner->claim.epoch;
@@ -248,7 +241,7 @@ static void judge(struct archive_owner *owner)
         return; /* the next tick checks again */
     }
     publish(owner, verdict);
-    if (owner->is_leader && has_level(owner->shard) && !archive_ownership_is_lost(verdict)) {
+    if (owner->is_leader && !archive_ownership_is_lost(verdict)) {
         take_step(owner);
     }
 }
@@ -315,7 +308,7 @@ static void tick(struct broker_shard *shard)
         return;
     }
     bool is_leader = controller_takes_requests(shard);
-    bool may_claim = is_leader && has_level(shard) && owner->reported == ARCHIVE_UNCLAIMED;
+    bool may_claim = is_leader && owner->reported == ARCHIVE_UNCLAIMED;
     if (io_now_ns(shard->loop) >= owner->check_ns || has_newer_claim(owner) ||
         is_leader != owner->is_leader || may_claim) {
         begin_check(owner);

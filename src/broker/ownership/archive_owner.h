@@ -22,8 +22,8 @@ enum archive_ownership archive_ownership(const struct broker_shard *shard);
  * controller leader says so. */
 enum archive_ownership archive_reported_ownership(const struct broker_shard *shard);
 
-/* Writes the record of a claim that outbids all markers of the last listing.  The broker has an
- * archive, and the cluster has CLUSTER_LEVEL_OWNERSHIP. */
+/* Writes the record of a claim that outbids all markers of the last listing.  The broker must
+ * have an archive. */
 void archive_owner_write_takeover(struct broker_shard *shard, struct wire_writer *record);
 
 #endif

@@ -8,8 +8,6 @@
  * the partition recognizes the repeats.  The appender queues nothing: an append holds one batch,
  * and its owner limits the number of appends.  No ACL and no quota applies.
  *
- * Needs the feature level CLUSTER_LEVEL_QUEUES.
- *
  * Locality: an append stays on the shard that has started it.
  */
 #ifndef BROKER_PARTITION_APPENDER_H

@@ -5,7 +5,6 @@
 #include "broker/partition/partition_tier.h"
 
 #include "broker/state/broker_shard.h"
-#include "cluster/feature.h"
 
 uint64_t partition_log_start(const struct partition *partition)
 {
@@ -26,10 +25,7 @@ struct archive_folder partition_tier_folder(const struct partition *partition)
 
 bool partition_is_tiered(const struct partition *partition)
 {
-    return archive_list_count(partition->tier) > 0 ||
-           (partition->rules.tiers &&
-            cluster_feature_level(partition->shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
-                CLUSTER_LEVEL_ARCHIVE);
+    return archive_list_count(partition->tier) > 0 || partition->rules.tiers;
 }
 
 uint64_t partition_expired_end(const struct partition *partition, const struct log_retention *total,

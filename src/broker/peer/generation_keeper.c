@@ -26,12 +26,13 @@ struct generation_keeper {
     struct broker_shard *shard;
     struct io_work work;
     bool is_writing;
-    struct own_generations own; /* being written, as the next */
-    struct generations others;
+    struct own_generations own; /* the copy that is being written */
+    struct generations others;  /* the copy that is being written */
     uint64_t begin_ns;
     int write_result;
     int sync_result;
-    int write_result_before; /* a lasting failure is logged once; as the next */
+    /* The results of the attempt before, so that a lasting failure is logged once. */
+    int write_result_before;
     int overflow_result_before;
     struct witness witnesses[OWN_GENERATIONS_MAX]; /* their generations rise next */
     uint32_t witness_count;
@@ -79,12 +80,8 @@ static bool raise_generations(struct generation_keeper *keeper)
         return false;
     }
     own->highest++;
-    if (own->is_per_broker) {
-        for (uint32_t i = 0; i < keeper->witness_count; i++) {
-            own_generation_raise(own, &keeper->witnesses[i]);
-        }
-    } else {
-        atomic_store(&own->unlisted, own->highest);
+    for (uint32_t i = 0; i < keeper->witness_count; i++) {
+        own_generation_raise(own, &keeper->witnesses[i]);
     }
     keeper->witness_count = 0;
     return true;
@@ -162,9 +159,8 @@ static void records_written(struct io_work *work)
     }
 }
 
-/* A process first stores the generations that it has read.  One generation for all brokers rises
- * only after the registration, or an older copy could catch up unnoticed; until then the keeper
- * stores it again, to remember those of the others. */
+/* Raises the generations and stores them.  The first store of a process only repeats the ones that
+ * it has read, because an earlier process may have left them in the page cache alone. */
 static void store_due(struct broker_shard *shard)
 {
     struct generation_keeper *keeper = shard->generation_keeper;
@@ -174,15 +170,11 @@ static void store_due(struct broker_shard *shard)
         return;
     }
     own_generations_copy(own, &broker->own_generations);
-    own->is_per_broker = own->is_per_broker || shard->data_format >= DATA_FORMAT_GENERATIONS;
-    own->is_per_directory = shard->data_format >= DATA_FORMAT_WITNESSES;
     if (broker->has_joined) {
         forget_departed(shard, own);
     }
     bool is_durable = own->highest == 0 || atomic_load(&broker->own_generations.is_synced);
-    bool may_raise = is_durable && (own->is_per_broker || broker->has_joined);
-    bool knows_any = own->highest > 0 || shard->generations.count > 0;
-    if (may_raise ? !raise_generations(keeper) : !knows_any) {
+    if (is_durable && !raise_generations(keeper)) {
         return;
     }
     keeper->others = shard->generations;

@@ -24,7 +24,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PING_VERSION_GENERATIONS 5
 #define HELLO_CORRELATION_ID 0
 #define RESPONSE_BYTES_MAX (64u << 20)
 #define HELLO_RESPONSE_BYTES_MAX 8192u /* with the profile of a later build */
@@ -121,8 +120,8 @@ static bool check_error(struct peer_dial *dial, const struct peer_hello_response
         broker_abandon_outdated(response->message);
     }
     if (error == WIRE_ERROR_DUPLICATE_BROKER_REGISTRATION) {
-        check_own_generation(dial,
-                             profile); /* only the disk itself may return, and no older copy */
+        /* A displaced disk may return, but an older copy of that disk may not. */
+        check_own_generation(dial, profile);
         broker_request_return(dial->shard->broker);
         peer_dial_give_up(dial, "this broker returns with a new directory id", false);
         return false;
@@ -179,9 +178,6 @@ static void send_last_ping(struct peer_dial *dial, const struct peer_profile *pr
     struct peer_ping_request ping;
     struct wire_writer writer;
     int16_t version = peer_profile_highest(profile, PEER_PING_TYPE, PEER_PING_VERSION_MAX);
-    if (version < PING_VERSION_GENERATIONS) {
-        return;
-    }
     peer_ping_request_init(&ping);
     ping.directory_id = dial->shard->broker->own_directory.id;
     ping.heard_generation = (int64_t)heard_generation;
@@ -217,7 +213,7 @@ static bool check_generations(struct peer_dial *dial, const struct peer_profile 
     check_own_generation(dial, profile);
     uint64_t known = 0;
     bool is_exact = known_at_hello(dial, &known);
-    if (profile->generation < 0 || (uint64_t)profile->generation >= known) {
+    if (profile->generation >= (int64_t)known) {
         return true;
     }
     if (!is_exact) {
@@ -229,24 +225,29 @@ static bool check_generations(struct peer_dial *dial, const struct peer_profile 
     return false;
 }
 
-/* Ends this process when the cluster is beyond this build.  Returns false when the other broker
- * lacks the versions of the two requests that every link sends. */
-static bool take_profile(struct peer_dial *dial, const struct peer_profile *profile)
+/* Ends this process when the cluster is beyond this build.  Returns false when the other build is
+ * too old.  Its level_max decides, because its recorded level is unknown while it starts. */
+static bool check_build(struct peer_dial *dial, const struct peer_profile *profile)
 {
     if (profile->unsupported_level != 0) {
         char reason[256];
-        peer_profile_explain_too_old(reason, sizeof reason, profile->unsupported_feature,
-                                     profile->unsupported_level);
+        snprintf(reason, sizeof reason,
+                 "the cluster is at %s %d, which this build does not support: start the broker "
+                 "with a newer build",
+                 profile->unsupported_feature, profile->unsupported_level);
         broker_abandon_outdated(wire_string_from(reason));
     }
+    if (profile->features[CLUSTER_FEATURE_FLOTILLA].level_max < CLUSTER_LEVEL_FLOOR) {
+        fail(dial,
+             "its build is too old for a rolling upgrade: stop it, and start it with this one");
+        return false;
+    }
+    int16_t ping_version = peer_profile_highest(profile, PEER_PING_TYPE, PEER_PING_VERSION_MAX);
     if (!peer_profile_serves(profile, RAFT_FRAME_TYPE, 0) ||
-        !peer_profile_serves(profile, PEER_PING_TYPE, 0)) {
+        ping_version < PEER_PING_VERSION_FLOOR) {
         fail(dial, "its build shares no version of RaftFrame or PeerPing with this one");
         return false;
     }
-    dial->has_profile = true;
-    dial->profile = *profile;
-    dial->profile.incarnation = dial->incarnation;
     return true;
 }
 
@@ -254,10 +255,8 @@ static bool check_hello_response(struct peer_dial *dial, struct wire_cursor *cur
 {
     struct peer_hello_response response;
     struct peer_profile profile;
-    peer_profile_assume(&profile);
     int32_t correlation_id = wire_read_int32(cursor);
-    if (!peer_hello_response_decode(&response, 0, cursor) ||
-        (wire_remaining(cursor) > 0 && !peer_profile_read(&profile, cursor)) ||
+    if (!peer_hello_response_decode(&response, 0, cursor) || !peer_profile_read(&profile, cursor) ||
         !wire_expect_end(cursor) || correlation_id != HELLO_CORRELATION_ID) {
         fail(dial, "its answer to PeerHello is invalid");
         return false;
@@ -273,9 +272,15 @@ static bool check_hello_response(struct peer_dial *dial, struct wire_cursor *cur
     dial->incarnation = response.incarnation;
     dial->directory_id = response.directory_id;
     dial->shard_count = response.shard_count;
-    return check_error(dial, &response, &profile) && check_origin(dial, &profile) &&
-           check_directories(dial, &response) && check_generations(dial, &profile) &&
-           take_profile(dial, &profile);
+    if (!check_error(dial, &response, &profile) || !check_origin(dial, &profile) ||
+        !check_build(dial, &profile) || !check_directories(dial, &response) ||
+        !check_generations(dial, &profile)) {
+        return false;
+    }
+    dial->has_profile = true;
+    dial->profile = profile;
+    dial->profile.incarnation = dial->incarnation;
+    return true;
 }
 
 static bool take_hello_response(struct peer_dial *dial, const uint8_t *frame, size_t length)
@@ -339,31 +344,12 @@ static void on_data(struct io_stream *stream)
     }
 }
 
-/* An older build closes the connection without a response. */
-static void explain_refusal(const struct peer_dial *dial)
-{
-    struct broker_shard *shard = dial->shard;
-    uint64_t source = line_limit_source(LINE_LIMIT_SOURCE, dial->host, strlen(dial->host));
-    uint64_t missed = 0;
-    if (shard->broker->shard_count > SHARDS_DEFAULT_MAX && broker_shard_id(shard) == 0 &&
-        cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) < CLUSTER_LEVEL_BALANCE &&
-        line_limit_allows_source(&shard->unauthorized_lines, io_now_ns(shard->loop), source,
-                                 &missed)) {
-        trace_warn("broker %" PRIu32 " closed the connection, as older builds do for more than 16 "
-                   "shards: lower shards here until every broker is upgraded",
-                   dial->broker_id);
-    }
-}
-
 static void on_close(struct io_stream *stream, const char *reason)
 {
     struct peer_dial *dial = io_stream_owner(stream);
     bool is_nobody_there =
         !dial->is_closed_by_us && (reason[0] == '\0' || strcmp(reason, "connection refused") == 0 ||
                                    strcmp(reason, "connection reset") == 0);
-    if (is_nobody_there && dial->state == PEER_DIAL_GREETING) {
-        explain_refusal(dial);
-    }
     if (dial->close_reason != NULL) {
         reason = dial->close_reason;
     }

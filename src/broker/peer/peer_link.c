@@ -297,13 +297,12 @@ static void note_round_trip(struct peer_link *link, const struct peer_ping_respo
     link->delivered_bytes += bytes;
     link->delivered_ns = now_ns;
 
-    bool sends_more = ping_version(link) >= 4 && bytes_per_ms > response->reverse_peak_bytes_per_ms;
+    bool sends_more = bytes_per_ms > response->reverse_peak_bytes_per_ms;
     status->round_trip_ms = lasting_delay_add(&link->round_trip, trip_ns);
     status->comparable_trip_ms = lasting_delay_add(
         &link->comparable_trip, sends_more && reverse_ns < trip_ns ? reverse_ns : trip_ns);
 }
 
-/* Older brokers tell no fitness and no window, and count as fit. */
 static void note_fitness(struct peer_link *link, const struct peer_ping_response *response)
 {
     struct broker_shard *shard = link->links->shard;
@@ -316,9 +315,7 @@ static void note_fitness(struct peer_link *link, const struct peer_ping_response
     status->disk_answers = response->disk_answers;
     status->flush_ms = response->flush_ms;
     status->nearest_ms = response->round_trip_ms;
-    if (ping_version(link) >= 3) {
-        replica_peer_set_window(shard->replicas, link->broker_id, response->window_bytes);
-    }
+    replica_peer_set_window(shard->replicas, link->broker_id, response->window_bytes);
     status->reached_count = is_on_shard_0(link->links) ? (uint32_t)response->reached_count : 0;
     if (status->reached_count > 0) {
         size_t bytes = status->reached_count * sizeof status->reached[0];

@@ -74,7 +74,7 @@ struct peer_status {
     uint32_t reached_count;   /* only on shard 0, as the next */
     uint32_t *reached;        /* the brokers that answer this broker */
     uint64_t asked_ns;        /* when the last answered ping was sent; 0: none was */
-    int64_t controller_index; /* from the response to that ping; 0 from an older release */
+    int64_t controller_index; /* from the response to that ping; 0 from the release before */
     bool has_cleanup;
     struct topic_cleanup cleanup; /* the default of topics by the broker's config file */
 };

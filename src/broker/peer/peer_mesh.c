@@ -85,7 +85,7 @@ static void compare_delays(const struct broker_shard *shard, struct peer_mesh *m
     const struct peer_status *status = NULL;
     while ((status = peer_links_next(shard->links, &position)) != NULL) {
         if (!answers(shard, status) || status->reached_count == 0) {
-            continue; /* or the broker's release tells no delays */
+            continue;
         }
         keep_two_lowest(flushes,
                         fitness_takes_data(status->fitness) ? status->flush_ms : UINT32_MAX);

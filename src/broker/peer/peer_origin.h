@@ -19,8 +19,8 @@ struct broker_shard;
 
 /* The values travel in BrokerProfile. */
 enum peer_founding {
-    PEER_FOUNDING_UNTOLD,  /* an earlier build */
-    PEER_FOUNDING_PENDING, /* the broker looks for the founders, reads its log, or founds alone */
+    /* The broker looks for the founders, reads its log, or founds alone. */
+    PEER_FOUNDING_PENDING = 1,
     PEER_FOUNDING_JOINED,
     PEER_FOUNDING_FOUNDER, /* its log began with this list of founders */
 };
@@ -30,7 +30,6 @@ struct peer_origin {
     enum peer_founding founding;
     struct uuid founder_directory_id; /* of the first founder */
     struct uuid founding_id;          /* cluster_founding_id() */
-    bool is_id_chosen; /* the broker's config would give a second cluster the same founding id */
 };
 
 enum peer_origin_verdict {

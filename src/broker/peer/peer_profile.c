@@ -4,60 +4,7 @@
  */
 #include "broker/peer/peer_profile.h"
 
-#include "broker/stats/request_type.h"
 #include "wire/broker_profile.h"
-
-#include <stdio.h>
-#include <string.h>
-
-/* The requests of the last build without profiles.  This list never changes. */
-static const struct peer_request_versions assumed_requests[] = {
-    {CREATE_TOPICS_TYPE, 0, 7},
-    {DELETE_TOPICS_TYPE, 0, 6},
-    {CREATE_ACLS_TYPE, 0, 3},
-    {DELETE_ACLS_TYPE, 0, 3},
-    {ALTER_CONFIGS_TYPE, 0, 2},
-    {CREATE_PARTITIONS_TYPE, 0, 3},
-    {ELECT_LEADERS_TYPE, 0, 2},
-    {INCREMENTAL_ALTER_CONFIGS_TYPE, 0, 1},
-    {ALTER_PARTITION_REASSIGNMENTS_TYPE, 0, 1},
-    {LIST_PARTITION_REASSIGNMENTS_TYPE, 0, 0},
-    {ALTER_CLIENT_QUOTAS_TYPE, 0, 1},
-    {ALTER_USER_SCRAM_CREDENTIALS_TYPE, 0, 0},
-    {DESCRIBE_QUORUM_TYPE, 0, 2},
-    {UNREGISTER_BROKER_TYPE, 0, 0},
-    {PEER_HELLO_TYPE, 0, 0},
-    {RAFT_FRAME_TYPE, 0, 0},
-    {FORWARD_TYPE, 0, 0},
-    {START_PARTITION_RAFT_GROUP_TYPE, 0, 0},
-    {STOP_PARTITION_RAFT_GROUP_TYPE, 0, 0},
-    {ANNOUNCE_LEADERS_TYPE, 0, 0},
-    {REGISTER_BROKER_TYPE, 0, 1},
-    {ALLOCATE_PRODUCER_IDS_TYPE, 0, 0},
-    {READMIT_REPLICA_TYPE, 0, 0},
-    {FIND_FOUNDERS_TYPE, 0, 0},
-    {RECOMMISSION_BROKER_TYPE, 0, 0},
-    {WITHDRAW_REPLICA_TYPE, 0, 0},
-    {COMPLETE_REASSIGNMENT_TYPE, 0, 0},
-    {PASS_LEAD_TYPE, 0, 0},
-    {PEER_PING_TYPE, 0, 0},
-    {TELL_COMPACTED_TYPE, 0, 0},
-    {AWAIT_METADATA_TYPE, 0, 0},
-    {GIVE_UP_DIRECTORIES_TYPE, 0, 0},
-    {RECOVER_GROUPS_TYPE, 0, 0},
-};
-
-void peer_profile_assume(struct peer_profile *profile)
-{
-    *profile = (struct peer_profile){
-        .features[CLUSTER_FEATURE_FLOTILLA] = {CLUSTER_LEVEL_FIRST, CLUSTER_LEVEL_FIRST,
-                                               CLUSTER_LEVEL_FIRST, CLUSTER_LEVEL_FIRST},
-        .generation = -1,
-        .caller_generation = -1,
-        .request_count = sizeof assumed_requests / sizeof assumed_requests[0],
-    };
-    memcpy(profile->requests, assumed_requests, sizeof assumed_requests);
-}
 
 void peer_profile_write(const struct peer_profile *profile, struct wire_writer *writer)
 {
@@ -91,7 +38,6 @@ void peer_profile_write(const struct peer_profile *profile, struct wire_writer *
         .founding = (int8_t)profile->origin.founding,
         .founder_directory = profile->origin.founder_directory_id,
         .founding_id = profile->origin.founding_id,
-        .is_id_chosen = profile->origin.is_id_chosen,
         .is_sole_controller = profile->is_sole_controller,
     };
     broker_profile_record_encode(&message, BROKER_PROFILE_VERSION_MAX, writer);
@@ -139,7 +85,7 @@ bool peer_profile_read(struct peer_profile *profile, struct wire_cursor *cursor)
         .generation = message.generation,
         .caller_generation = message.caller_generation,
         .origin = {(enum peer_founding)message.founding, message.founder_directory,
-                   message.founding_id, message.is_id_chosen},
+                   message.founding_id},
         .is_sole_controller = message.is_sole_controller,
         .request_count = (uint32_t)message.requests_count,
     };
@@ -173,12 +119,4 @@ int16_t peer_profile_highest(const struct peer_profile *profile, int16_t type, i
         version--;
     }
     return version;
-}
-
-void peer_profile_explain_too_old(char *text, size_t size, const char *feature, int16_t level)
-{
-    snprintf(text, size,
-             "the cluster is at %s %d, which this build does not support: start the broker with a "
-             "newer build",
-             feature, level);
 }

@@ -15,17 +15,19 @@
 #include "broker/peer/peer_origin.h"
 #include "cluster/feature.h"
 
-/* The client id with which a PeerHello asks for the profile.  Builds without profiles ignore it,
- * whereas they would close the connection at a new version of the request. */
+/* The client id of every PeerHello.  The release before sends its profile only to such a caller. */
 #define PEER_PROFILE_CLIENT_ID "profile"
+/* The oldest PeerPing that is answered.  Profiles list the versions from 0 on nevertheless, because
+ * the release before opens no link otherwise. */
+#define PEER_PING_VERSION_FLOOR 5
 #define PEER_PROFILE_REQUESTS_MAX 256
 #define PEER_FEATURE_NAME_BYTES_MAX 63
 
 struct peer_feature {
     int16_t level_min;
     int16_t level_max;
-    int16_t level;          /* in force at the time of the hello, as far as the broker knew */
-    int16_t founding_level; /* the highest at which the broker founds a cluster */
+    int16_t level;          /* recorded at the time of the hello, as far as the broker knew */
+    int16_t founding_level; /* at which the broker would found a cluster */
 };
 
 struct peer_request_versions {
@@ -36,7 +38,7 @@ struct peer_request_versions {
 
 struct peer_profile {
     struct uuid incarnation;
-    char build[VERSION_BYTES_MAX]; /* "": a build without profiles */
+    char build[VERSION_BYTES_MAX];
     char admin_host[CLUSTER_HOST_BYTES_MAX + 1];
     uint16_t admin_port; /* 0: none, or unknown */
     bool admin_has_tls;
@@ -45,7 +47,7 @@ struct peer_profile {
     char unsupported_feature[PEER_FEATURE_NAME_BYTES_MAX + 1];
     int16_t unsupported_level;
     /* The generation of its data directory for the caller, and the highest that it has heard of the
-     * caller's.  -1: the build knows none. */
+     * caller's. */
     int64_t generation;
     int64_t caller_generation;
     struct peer_origin origin;
@@ -54,8 +56,6 @@ struct peer_profile {
     struct peer_request_versions requests[PEER_PROFILE_REQUESTS_MAX];
 };
 
-/* Fills in the profile of the last build that sent none. */
-void peer_profile_assume(struct peer_profile *profile);
 void peer_profile_write(const struct peer_profile *profile, struct wire_writer *writer);
 /* Reads all but the incarnation; the cursor needs an arena.  Texts become printable ASCII.  Returns
  * false when the bytes are invalid. */
@@ -66,8 +66,5 @@ bool peer_profile_serves(const struct peer_profile *profile, int16_t type, int16
 
 /* Returns the highest version up to version_max that the broker takes, or else 0. */
 int16_t peer_profile_highest(const struct peer_profile *profile, int16_t type, int16_t version_max);
-
-/* Writes the reason with which a broker ends whose build does not support this level. */
-void peer_profile_explain_too_old(char *text, size_t size, const char *feature, int16_t level);
 
 #endif

@@ -11,7 +11,6 @@
 #include "broker/route/shard_call.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
-#include "cluster/feature.h"
 
 #include <stdio.h>
 
@@ -94,15 +93,13 @@ static void start(struct call *call, struct call_registry_request request, uint6
         end(call, call->origin, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
         return;
     }
-    int16_t level = cluster_feature_level(call->origin->metadata, CLUSTER_FEATURE_FLOTILLA);
-    int16_t version = level >= CLUSTER_LEVEL_SHARE_LOCKS ? REGISTRY_CALL_VERSION : 0;
     request.is_for_leader = true;
     struct wire_writer body;
     wire_writer_init(&body, 256);
-    call_registry_request_encode(&request, version, &body);
+    call_registry_request_encode(&request, REGISTRY_CALL_VERSION, &body);
     call->sent = (struct peer_call){.broker_id = (uint32_t)leader,
                                     .type = CALL_REGISTRY_TYPE,
-                                    .version = version,
+                                    .version = REGISTRY_CALL_VERSION,
                                     .body = buf_whole(wire_writer_take(&body)),
                                     .done = responded};
     shard_notify(call->origin, 0, send_to_leader, &call, sizeof(struct call *));
@@ -153,10 +150,7 @@ void registry_call(struct broker_shard *shard, const struct call_registry_reques
     const struct cluster_topic *topic =
         topic_place_by_name(shard, internal_topics[INTERNAL_TOPIC_SCHEMAS].name, &error);
     if (!shard->metadata_is_loaded || cluster_broker_count(shard->metadata) == 0) {
-        end(call, shard, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE); /* a new cluster has no level yet */
-    } else if (!internal_topic_is_enabled(shard->metadata, INTERNAL_TOPIC_SCHEMAS)) {
-        refuse(call,
-               "The schema registry needs flotilla.version 6: run `flotilla cluster upgrade`.");
+        end(call, shard, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE);
     } else if (topic == NULL) {
         create_topic(call);
     } else if (!topic->is_internal) {

@@ -25,7 +25,7 @@
     }
 
 const struct coordinator_kind coordinator_kinds[] = {
-#define INTERNAL_TOPIC(id, name, type, level, machine, ...) {__VA_ARGS__},
+#define INTERNAL_TOPIC(id, name, type, machine, ...) {__VA_ARGS__},
 #include "cluster/internal_topic_table.h"
 #undef INTERNAL_TOPIC
 };
@@ -60,11 +60,9 @@ uint64_t coordinator_raft_group(const struct broker_shard *shard, enum internal_
                                 struct wire_string key, enum wire_error *error)
 {
     uint64_t raft_group_id = internal_topic_raft_group(shard->metadata, id, key);
-    /* A new cluster gets its level before its first broker. */
-    bool awaits_level = internal_topics[id].level > 0 && cluster_broker_count(shard->metadata) == 0;
     if (raft_group_id != 0) {
         *error = WIRE_ERROR_NONE;
-    } else if (!shard->metadata_is_loaded || awaits_level) {
+    } else if (!shard->metadata_is_loaded) {
         *error = WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
     } else if (coordinator_kinds[id].missing_error != WIRE_ERROR_NONE) {
         *error = coordinator_kinds[id].missing_error;
@@ -81,8 +79,7 @@ bool coordinator_lets_write(const struct request *request, const struct cluster_
     }
     enum internal_topic_id id = internal_topic_of(wire_string_from(topic->name), &topic->id)->id;
     return wire_string_equal(request->client_id, "__admin_client") &&
-           (coordinator_kinds[id].is_restorable ||
-            !internal_topic_is_enabled(request->shard->metadata, id));
+           coordinator_kinds[id].is_restorable;
 }
 
 bool coordinator_may_log(struct broker_shard *shard, const char *cause, struct wire_string subject)

@@ -24,8 +24,6 @@ struct coordinator_kind {
     struct create_topics_request_creatable_topic_config *configs; /* ends with a zeroed one */
     enum access_target key_target; /* the resource that a key names */
     enum wire_error missing_error; /* while the topic is missing; 0: COORDINATOR_NOT_AVAILABLE */
-    const char *feature;           /* for the log while the level is too low */
-    const char *level_message;     /* for clients, likewise */
     bool is_restorable;            /* tools may write to the topic although its coordinators run */
     bool is_essential; /* followers take records on a nearly full disk, because others wait */
 };

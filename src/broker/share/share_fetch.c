@@ -5,8 +5,7 @@
  * A response holds stored batches by reference, and names the acquired offsets among them.  A
  * leader that was replaced without noticing could deliver a record whose acceptance its successor
  * has answered.  So records leave only when their locks are stored, which a replaced leader cannot
- * do.  Where the feature level stores no locks, the request's own acknowledgements or a read
- * barrier prove the leadership.
+ * do.
  */
 #include "broker/share/share_fetch.h"
 
@@ -75,28 +74,7 @@ void share_item_withhold(struct share_item *item, enum wire_error error)
     item->head.error = error;
 }
 
-/* ---- The leadership ---- */
-
-static void lead_judged(void *context, bool is_confirmed)
-{
-    struct share_item *item = context;
-    if (!is_confirmed) {
-        share_item_withhold(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
-    }
-    release(part_of(item));
-}
-
-static void confirm_lead(struct share_item *item)
-{
-    struct partition_lead lead;
-    part_of(item)->pending_count++;
-    if (partition_lead(partition_find(scatter_item_shard(&item->head), item->head.raft_group_id),
-                       &lead)) {
-        replica_read_barrier(lead.group, lead_judged, item);
-    } else {
-        lead_judged(item, false);
-    }
-}
+/* ---- Saving ---- */
 
 static void locks_saved(struct share_wait *wait, enum wire_error error)
 {
@@ -116,17 +94,6 @@ static void locks_saved(struct share_wait *wait, enum wire_error error)
         share_item_withhold(item, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
     }
     release(part_of(item));
-}
-
-static void prove_lead(struct share_item *item, struct share_partition *share)
-{
-    if (share->window.rules.stores_locks) {
-        item->save_proves_lead = false;
-        item->lock_save.wake = locks_saved;
-        part_of(item)->pending_count += !share_partition_await_save(share, &item->lock_save);
-    } else if (!item->save_proves_lead) {
-        confirm_lead(item);
-    }
 }
 
 /* ---- Acknowledgements ---- */
@@ -150,10 +117,6 @@ static void saved(struct share_wait *wait, enum wire_error error)
 {
     struct share_item *item = container_of(wait, struct share_item, save);
     item->acknowledge_error = error;
-    if (error != WIRE_ERROR_NONE && item->save_proves_lead && item->fetched != NULL) {
-        confirm_lead(item);
-    }
-    item->save_proves_lead = item->save_proves_lead && error == WIRE_ERROR_NONE;
     if (error == WIRE_ERROR_NOT_LEADER_OR_FOLLOWER) {
         forward(item);
     }
@@ -176,12 +139,10 @@ static void acknowledge(struct share_part *part, struct share_item *item)
     }
     share_partition_refresh(share);
     share_partition_mark_due(share);
-    uint64_t version = share->window.version;
     item->acknowledge_error = share_window_acknowledge(
         &share->window, request->holder, item->acknowledgements, item->acknowledgement_count);
     if (item->acknowledge_error == WIRE_ERROR_NONE &&
         !share_partition_await_save(share, &item->save)) {
-        item->save_proves_lead = share->window.version > version;
         part->pending_count++;
     }
 }
@@ -294,7 +255,8 @@ static void keep(struct share_item *item, struct share_partition *share,
             range->first_offset, range->last_offset, range->delivery_count};
     }
     part_of(item)->bytes += item->fetched->length_bytes;
-    prove_lead(item, share);
+    item->lock_save.wake = locks_saved;
+    part_of(item)->pending_count += !share_partition_await_save(share, &item->lock_save);
 }
 
 static void acquire(struct share_item *item, struct share_partition *share, int64_t first_offset,
@@ -517,7 +479,6 @@ static void perform(struct scatter_part *base)
         item->save.wake = saved;
         item->watch.wake = woken;
         item->watch.member = request->holder.member;
-        item->save_proves_lead = false;
         list_node_init(&item->save.node);
         list_node_init(&item->watch.node);
         if (is_first_round && item->acknowledgement_count > 0) {

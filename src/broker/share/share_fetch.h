@@ -45,7 +45,6 @@ struct share_item {
     struct share_wait lock_save;
     struct share_offset_call *forward; /* of the acknowledgements; NULL: none is under way */
     struct share_wait watch;
-    bool save_proves_lead;
 };
 
 /* The request, as all its parts see it. */

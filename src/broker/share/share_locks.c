@@ -107,8 +107,7 @@ static void forward_ended(struct share_offset_call *call, enum wire_error error)
 bool share_locks_forward(const struct share_scatter *request, struct share_item *item)
 {
     struct broker_shard *shard = scatter_item_shard(&item->head);
-    if (shard->is_closing || item->head.part->is_stopped ||
-        !share_configs_of(shard, request->group_id).rules.stores_locks) {
+    if (shard->is_closing || item->head.part->is_stopped) {
         return false;
     }
     struct wire_writer writer;

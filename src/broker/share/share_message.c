@@ -5,8 +5,6 @@
 #include "broker/share/share_message.h"
 
 #include "broker/call/peer_notify.h"
-#include "broker/peer/peer_link.h"
-#include "broker/peer/peer_profile.h"
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/feature.h"
@@ -45,18 +43,11 @@ bool share_message_is_valid(const struct tell_shares_request *body)
     }
 }
 
-/* A shard without a link of its own has no profile, and sends through shard 0. */
 static int16_t version_for(struct broker_shard *shard, uint32_t broker_id)
 {
     int16_t level = cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA);
-    if (level >= CLUSTER_LEVEL_SAFE_DEFAULTS || broker_id == shard->broker_id) {
-        return PARKING_VERSION;
-    }
-    const struct peer_profile *profile = peer_link_profile(shard->links, broker_id);
-    bool is_served =
-        level >= CLUSTER_LEVEL_SHARE_LOCKS ||
-        (profile != NULL && peer_profile_serves(profile, TELL_SHARES_TYPE, LOCKS_VERSION));
-    return is_served ? LOCKS_VERSION : 0;
+    bool knows_parking = level >= CLUSTER_LEVEL_SAFE_DEFAULTS || broker_id == shard->broker_id;
+    return knows_parking ? PARKING_VERSION : LOCKS_VERSION;
 }
 
 void share_message_send(struct broker_shard *shard, uint32_t broker_id,

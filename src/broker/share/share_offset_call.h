@@ -40,11 +40,11 @@ struct share_progress {
     int64_t oldest_ms;     /* timestamp of the first of them, some seconds ago; -1: none */
     int64_t grace_left_ms; /* until retention drops unfinished records; -1: none is overdue */
     int32_t leader_epoch;
-    int32_t acquired;               /* records that members hold */
-    int32_t retrying;               /* records that wait for another attempt */
-    int32_t archiving;              /* records that wait for the dead-letter topic */
-    int32_t parked;                 /* records that wait for an operator */
-    struct share_outcomes outcomes; /* -1 from a leader of an older build */
+    int32_t acquired;  /* records that members hold */
+    int32_t retrying;  /* records that wait for another attempt */
+    int32_t archiving; /* records that wait for the dead-letter topic */
+    int32_t parked;    /* records that wait for an operator */
+    struct share_outcomes outcomes;
     enum share_obstacle obstacle;
 };
 

@@ -64,8 +64,6 @@ static struct share_configs configs_of(const struct broker_shard *shard,
                 .backoff_max_ms =
                     group_config_number(config, GROUP_CONFIG_SHARE_BACKOFF_MAX, &bounds),
                 .give_up = give_up_of(shard, config, may_keep),
-                .stores_locks = cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
-                                CLUSTER_LEVEL_SHARE_LOCKS,
                 .orders_keys = group_config_orders_keys(config),
             },
         .dead_letter_topic = group_config_text(config, GROUP_CONFIG_DEAD_LETTER_TOPIC),
@@ -115,13 +113,10 @@ static void count_deferred(struct share_partition *share, int64_t count)
 void share_partition_refresh(struct share_partition *share)
 {
     const struct share_configs configs = share_partition_configs(share);
-    bool stores_locks = configs.rules.stores_locks || share->window.rules.stores_locks;
     int64_t room =
         SHARD_DEFERRED_MAX - share->shard->shares->deferred_count + share->deferred_count;
-    share->window.version += stores_locks && !share->window.rules.stores_locks;
     share->window.rules = configs.rules;
-    share->window.rules.stores_locks = stores_locks;
-    if (stores_locks && room > 0) {
+    if (room > 0) {
         share->window.rules.deferred_max =
             (int32_t)(room < SHARE_DEFERRED_MAX ? room : SHARE_DEFERRED_MAX);
     }
@@ -280,7 +275,9 @@ static void advance(struct share_partition *share)
     if (share->phase == SHARE_ABSENT && share->is_wanted) {
         place(share);
     } else if (share->phase == SHARE_ABSENT) {
-        share_store_start(share, SHARE_STORE_DELETE); /* the fence that the load has left */
+        /* A load that finds no state stores an empty one, to fence the leader before.  Nobody
+         * wants this share-partition, so that record goes again. */
+        share_store_start(share, SHARE_STORE_DELETE);
     }
     if (share->phase != SHARE_READY) {
         return;

@@ -36,8 +36,7 @@ static bool route(struct leader_call *call)
     struct broker_shard *shard = call->shard;
     call->raft_group_id = internal_topic_raft_group(shard->metadata, INTERNAL_TOPIC_SHARES,
                                                     share_of(call)->group->id);
-    if (call->raft_group_id == 0 && !shard->shares->is_creating_topic &&
-        internal_topic_is_enabled(shard->metadata, INTERNAL_TOPIC_SHARES)) {
+    if (call->raft_group_id == 0 && !shard->shares->is_creating_topic) {
         shard->shares->is_creating_topic = true;
         shard->shares->pending_count++;
         topic_creation_start_internal(shard, internal_topics[INTERNAL_TOPIC_SHARES].name.data,
@@ -104,7 +103,6 @@ static bool load(struct share_partition *share, struct wire_bytes value)
     arena_init(&arena, SHARE_STATE_DECODED_BYTES_MAX);
     bool is_valid = share_state_decode(&state, value, &arena);
     if (is_valid && state.start_offset >= 0) {
-        share->window.rules.stores_locks = state.window.length > 0; /* the metadata may lag */
         share_partition_refresh(share);
         is_valid = share_state_restore(&state, &share->window);
     }

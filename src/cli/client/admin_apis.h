@@ -2,7 +2,7 @@
  *
  * admin_apis.h -- the APIs that the admin client calls.
  *
- * A row names a version that Apache Kafka and older Flotilla brokers also serve, and a flexible one
+ * A row names a version that Apache Kafka and the release before also serve, and a flexible one
  * if the API has any.  After admin_negotiate(), a client goes below it for older brokers.
  */
 #ifndef CLI_CLIENT_ADMIN_APIS_H

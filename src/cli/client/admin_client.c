@@ -236,15 +236,15 @@ static int16_t version_max_of(const struct api_versions_response *response, int1
     return -1;
 }
 
-static int16_t level_max_of(const struct api_versions_response *response)
+static bool names_flotilla(const struct api_versions_response *response)
 {
     for (int32_t i = 0; i < response->supported_features_count; i++) {
         if (wire_string_equal(response->supported_features[i].name,
                               cluster_feature_table[CLUSTER_FEATURE_FLOTILLA].name)) {
-            return response->supported_features[i].max_version;
+            return true;
         }
     }
-    return 0;
+    return false;
 }
 
 static bool negotiate_with(struct admin_client *admin, struct admin_broker *broker)
@@ -261,9 +261,7 @@ static bool negotiate_with(struct admin_client *admin, struct admin_broker *brok
             admin->versions_max[row] = version;
         }
     }
-    if (!admin->has_negotiated || level_max_of(&response) < admin->level_max) {
-        admin->level_max = level_max_of(&response);
-    }
+    admin->is_flotilla = names_flotilla(&response);
     admin->has_negotiated = true;
     return true;
 }

@@ -69,7 +69,7 @@ struct admin_client {
     const char *only_topic;  /* the client loads no other; NULL: all */
     bool has_negotiated;
     int16_t versions_max[ADMIN_API_COUNT]; /* of all brokers, by row; -1: a broker lacks the API */
-    int16_t level_max; /* of flotilla.version, in the oldest release; 0: another product */
+    bool is_flotilla;                      /* by the negotiation; false: another product */
     const char *cluster_id;
     int32_t controller_id;
     struct admin_broker *brokers; /* the running ones, by id */
@@ -139,7 +139,7 @@ bool admin_negotiate(struct admin_client *admin);
     admin_choose_version(admin, admin_row_of_##api, wanted)
 #define ADMIN_VERSION(admin, api) ADMIN_VERSION_UP_TO(admin, api, admin_version_of_##api)
 /* Gives false when the negotiation has found a broker without this version.  Brokers do not list
- * Flotilla's own APIs; level_max tells those. */
+ * Flotilla's own APIs. */
 #define ADMIN_SERVES(admin, api, version)                                                          \
     (!(admin)->has_negotiated || (admin)->versions_max[admin_row_of_##api] >= (version))
 

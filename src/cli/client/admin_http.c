@@ -232,10 +232,8 @@ static void explain(const struct call *call, struct admin_http_error *error)
     if (refusal != NULL) {
         snprintf(error->text, sizeof error->text, "%s: %s", call->address, refusal);
     } else if (call->result == CURLE_OK) {
-        snprintf(
-            error->text, sizeof error->text, "%s: HTTP status %ld%s", call->address, call->status,
-            call->status == 404 && call->registry == NULL ? "; the broker may run an older release"
-                                                          : "");
+        snprintf(error->text, sizeof error->text, "%s: HTTP status %ld", call->address,
+                 call->status);
     } else {
         snprintf(error->text, sizeof error->text, "%s: %s%s", call->address,
                  curl_easy_strerror(call->result),

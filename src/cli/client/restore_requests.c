@@ -5,13 +5,7 @@
 #include "cli/client/restore_requests.h"
 
 #include "cli/tool/units.h"
-#include "cluster/feature.h"
-#include "wire/api_versions.h"
 
-#include <jansson.h>
-#include <stdio.h>
-
-#define SKIPS_WITHOUT_HINT 50
 #define RECORDS_PER_REQUEST 1000
 #define REQUEST_BYTES (256 << 10) /* a larger record goes alone */
 
@@ -36,18 +30,11 @@ int16_t restore_request_users(struct admin_client *admin,
 int16_t restore_request_skip(struct admin_client *admin, int64_t wanted_id, int64_t *next_id)
 {
     const struct restore_metadata_request request = {.next_producer_id = wanted_id};
-    uint64_t small_skips = 0;
     while (*next_id < wanted_id) {
         struct restore_metadata_response response;
         int16_t error = call(admin, &request, &response);
         if (error != WIRE_ERROR_NONE) {
             return error;
-        }
-        if (response.next_producer_id - *next_id < UINT32_MAX &&
-            ++small_skips == SKIPS_WITHOUT_HINT) {
-            fputs("Below feature level 7 the cluster skips the backup's producer ids slowly.  If "
-                  "all brokers support that level, run `flotilla cluster upgrade` now.\n",
-                  stderr);
         }
         *next_id = response.next_producer_id;
     }
@@ -87,49 +74,10 @@ static int16_t send_all(struct admin_client *admin, struct restore_schemas_reque
     return error;
 }
 
-static bool is_extended(struct wire_bytes value)
-{
-    json_t *parsed = value.length > 0 ? json_loadb((const char *)value.data, (size_t)value.length,
-                                                   JSON_ALLOW_NUL, NULL)
-                                      : NULL;
-    bool has_more = json_object_size(json_object_get(parsed, "metadata")) > 0 ||
-                    json_is_boolean(json_object_get(parsed, "normalize")) ||
-                    json_is_string(json_object_get(parsed, "compatibilityPolicy"));
-    json_decref(parsed);
-    return has_more;
-}
-
-/* An earlier release would take extended records, and drop the members that it does not know. */
-static int16_t check_level(struct admin_client *admin)
-{
-    struct api_versions_response response;
-    if (!admin_request_versions(admin, &admin->bootstrap, admin_version_of_api_versions,
-                                &response)) {
-        return WIRE_ERROR_NETWORK_EXCEPTION;
-    }
-    for (int32_t i = 0; i < response.finalized_features_count; i++) {
-        if (cluster_feature_find(response.finalized_features[i].name) == CLUSTER_FEATURE_FLOTILLA &&
-            response.finalized_features[i].max_version_level >= CLUSTER_LEVEL_SHARE_LOCKS) {
-            return WIRE_ERROR_NONE;
-        }
-    }
-    return admin_take_error(
-        admin, WIRE_ERROR_POLICY_VIOLATION,
-        wire_string_from("metadata, normalize and compatibilityPolicy need feature level 12 in the "
-                         "target: upgrade its brokers, and run flotilla cluster upgrade"));
-}
-
 int16_t restore_request_check_schemas(struct admin_client *admin,
                                       struct restore_schemas_request_record *records, size_t count)
 {
-    int16_t error = WIRE_ERROR_NONE;
-    for (size_t i = 0; i < count; i++) {
-        if (is_extended(records[i].value)) {
-            error = check_level(admin);
-            break;
-        }
-    }
-    return (int16_t)(error != WIRE_ERROR_NONE ? error : send_all(admin, records, count, true));
+    return send_all(admin, records, count, true);
 }
 
 /* A registry never frees an id, so all records are checked before the first is written. */

@@ -176,8 +176,7 @@ const struct tool_command command_cluster_balance = {
     .name = "balance",
     .usage = "",
     .text = "Plans moves of replicas and leaders for racks, disks and an even load.",
-    .details = "An assignment is not explicit if it was made below feature level 8, or once "
-               "--include-explicit has moved it.",
+    .details = "An assignment is no longer explicit once --include-explicit has moved it.",
     .options =
         TOOL_OPTIONS({"--apply", 0, NULL, "start the moves, and wait for their end"},
                      {"--repair-only", 0, NULL, "move nothing just to even the brokers out"},

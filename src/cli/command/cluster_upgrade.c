@@ -29,7 +29,7 @@ struct feature_step {
 };
 
 struct upgrade {
-    struct feature_step steps[CLUSTER_FEATURES]; /* the broker must know the first */
+    struct feature_step steps[CLUSTER_FEATURES];
     int32_t step_count;
     bool is_trial;
 };
@@ -56,19 +56,12 @@ static bool take_feature(struct feature_step *step, const struct api_versions_re
 
 static int take_levels(struct upgrade *upgrade, const struct api_versions_response *response)
 {
-    if (!take_feature(&upgrade->steps[0], response)) {
-        return tool_fail(
-            "cannot upgrade: the broker that answered knows no feature levels of %s; start "
-            "all brokers with a newer build",
-            upgrade->steps[0].name);
-    }
-    int32_t known = 1;
-    for (int32_t i = 1; i < upgrade->step_count; i++) {
-        if (take_feature(&upgrade->steps[i], response)) {
-            upgrade->steps[known++] = upgrade->steps[i];
+    for (int32_t i = 0; i < upgrade->step_count; i++) {
+        if (!take_feature(&upgrade->steps[i], response)) {
+            return tool_fail("cannot upgrade: the broker that answered does not know %s",
+                             upgrade->steps[i].name);
         }
     }
-    upgrade->step_count = known;
     return response->finalized_features_epoch < 0 ? TRY_AGAIN : TOOL_DONE;
 }
 

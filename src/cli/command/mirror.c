@@ -370,25 +370,23 @@ static void copy_ranges(const struct mirror_logs *logs, const struct admin_topic
 static int promote(struct admin_client *admin, const struct topic_list *topics)
 {
     const struct mirrors mirrors = {.configs = configs_of_topics(admin, topics)};
-    bool keeps_origins = false;
-    if (mirrors.configs == NULL || !mirror_origins_are_kept(admin, &keeps_origins)) {
+    if (mirrors.configs == NULL) {
         return tool_fail("nothing was promoted: %s", admin->error);
     }
     const struct mirror_logs logs = logs_of(admin, topics);
-    int status =
-        mirror_fit_commits(admin, &logs, keeps_origins).has_failed ? TOOL_FAILED : TOOL_DONE;
+    int status = mirror_fit_commits(admin, &logs).has_failed ? TOOL_FAILED : TOOL_DONE;
     struct offset_range *promoted =
         admin_allocate(admin, (size_t)logs.partitions.count, sizeof *promoted);
     json_t *rows = json_array();
     for (int32_t i = 0; i < topics->count; i++) {
         const char *name = topics->items[i]->name;
-        const char *origin = keeps_origins ? origin_of(admin, &mirrors, topics->items[i]) : NULL;
+        const char *origin = origin_of(admin, &mirrors, topics->items[i]);
         if (mirror_origins_promote(admin, &logs, topics->items[i], origin) != WIRE_ERROR_NONE) {
             status = tool_fail("%s: %s", name, admin->error);
         } else {
             json_array_append_new(
                 rows, json_pack("{so ss}", "topic", tool_json_text(name), "result", "promoted"));
-            if (origin_of(admin, &mirrors, topics->items[i]) != NULL) {
+            if (origin != NULL) {
                 copy_ranges(&logs, topics->items[i], promoted);
             }
         }
@@ -427,25 +425,17 @@ static int promote_at_rest(struct mirror *mirror)
 
 static int fit_commits(struct admin_client *admin, const struct mirror_choice *choice)
 {
-    bool has_marks = false;
     for (size_t i = 0; i < choice->names.count; i++) {
         if (choice_find_topic(admin, choice->names.items[i]) == NULL) {
             return TOOL_FAILED;
         }
-    }
-    if (!mirror_origins_are_kept(admin, &has_marks)) {
-        return tool_fail("%s", admin->error);
-    }
-    if (!has_marks && tool_positional(admin->options, 0) == NULL) {
-        return tool_usage(
-            "name the promoted topics: below feature level 11, nothing marks a mirrored commit");
     }
     const struct topic_list topics = mirror_choice_list(choice, admin);
     if (topics.count == 0) {
         return tool_fail("no topic is chosen");
     }
     const struct mirror_logs logs = logs_of(admin, &topics);
-    const struct mirror_fitted fitted = mirror_fit_commits(admin, &logs, has_marks);
+    const struct mirror_fitted fitted = mirror_fit_commits(admin, &logs);
     if (fitted.has_failed || fitted.lacks_rights) {
         return TOOL_FAILED;
     }

@@ -146,7 +146,7 @@ static void add_window(struct peek *peek, const struct share_window *window)
     }
 }
 
-/* Older brokers tell only the start offset. */
+/* Apache Kafka tells only the start offset. */
 static void list_spans(struct peek *peek, const struct group_offset *place)
 {
     struct share_window window = {0};

@@ -39,7 +39,7 @@ struct import {
     json_t *modes;     /* the subjects whose mode in the target is checked */
     json_t *left_out;  /* a version for each id of the excluded subjects */
     bool is_dry;
-    bool is_extended;     /* the target reserves ids and checks versions */
+    bool is_flotilla;     /* the target reserves ids and checks versions */
     bool has_max_id;      /* the source has named its highest id */
     long long free_bytes; /* of such a target, after the planned versions */
     size_t obstacle_count;
@@ -112,17 +112,17 @@ static void note_id(struct side *side, long long id)
     side->highest_id = id > side->highest_id ? id : side->highest_id;
 }
 
-/* Other registries lack the route, and Flotilla refuses it below feature level 12. */
+/* Only Flotilla has this route. */
 static bool read_import_state(struct import *import)
 {
     struct side *target = &import->target;
     json_t *state = registry_http_ask(&target->registry, "GET", NULL, "/import");
-    import->is_extended = state != NULL;
+    import->is_flotilla = state != NULL;
     import->free_bytes = member_or_zero(state, "freeBytes");
     note_id(target, member_or_zero(state, "maxId"));
     json_decref(state);
-    return import->is_extended || target->registry.status == 404 ||
-           target->registry.code == REGISTRY_NOT_PERMITTED || fail(target, "the reserved ids");
+    return import->is_flotilla || target->registry.status == 404 ||
+           fail(target, "the reserved ids");
 }
 
 /* The highest id may belong to a schema that no listing shows. */
@@ -142,7 +142,7 @@ static bool reserve_ids(struct import *import)
 {
     struct side *target = &import->target;
     long long id = import->source.highest_id;
-    if (!import->is_extended || id <= target->highest_id) {
+    if (!import->is_flotilla || id <= target->highest_id) {
         return true;
     }
     if (id >= INT32_MAX) {
@@ -310,8 +310,6 @@ static void plan_version(struct import *import, json_t *version, int depth)
     const json_t *twin = json_object_get(import->source.ids, id_of(version).text);
     if (has(version, "ruleSet")) {
         refuse(import, "%s has a ruleSet, which is not supported", key.text);
-    } else if (has(version, "metadata") && !import->is_extended) {
-        refuse(import, "%s has metadata, which " REGISTRY_NEEDS_UPGRADE, key.text);
     } else if (!is_same_schema(version, twin)) {
         refuse(import, "%s has the id of %s, but another schema", key.text, key_of(twin).text);
     } else if (copy != NULL && !is_same_schema(version, copy)) {
@@ -367,8 +365,6 @@ static void plan_config(struct import *import, const char *subject, json_t *conf
         }
         if (!is_supported(config, field)) {
             refuse(import, "%s has the config %s, which is not supported", name, field);
-        } else if (!is_level && !import->is_extended) {
-            refuse(import, "%s has the config %s, which " REGISTRY_NEEDS_UPGRADE, name, field);
         } else if (!agree(config, copy, field)) {
             json_object_set(changes, is_level ? "compatibility" : field, value);
         }
@@ -388,8 +384,7 @@ static void plan_highest_id(struct import *import)
     if (version != NULL) {
         plan_version(import, version, 0);
     } else {
-        refuse(import,
-               "the source's id %s is not imported, and its reservation " REGISTRY_NEEDS_UPGRADE,
+        refuse(import, "the source's id %s is not imported, and the target cannot reserve it",
                id.text);
     }
 }
@@ -483,7 +478,7 @@ static bool check_plan(struct import *import)
     bool is_good = true;
     FOR_EACH_ITEM (version, import->additions) {
         is_good = is_good && check_mode(import, subject_of(version), true) &&
-                  (!import->is_extended || check_addition(import, version));
+                  (!import->is_flotilla || check_addition(import, version));
     }
     FOR_EACH_ITEM (version, import->deletions) {
         is_good = is_good && check_mode(import, subject_of(version), false);

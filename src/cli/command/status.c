@@ -11,6 +11,7 @@
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
 #include "cli/tool/table.h"
+#include "cluster/feature.h"
 
 #include <stdio.h>
 
@@ -159,23 +160,38 @@ static const struct table_column broker_columns[] = {
     {">LEADERS", .number = "leaders"}, {"VERSION", .text = "version"},
     {"RACK", .text = "rack"},          {0}};
 
-/* A cluster can stay at a lower level unnoticed: after new builds, or when a founder was away. */
+/* Names Kafka's features that are below their newest level.  New programs leave them as they are,
+ * so an old cluster would go without queues and the new group protocols unnoticed. */
+static void print_feature_advice(FILE *stream, const json_t *features)
+{
+    for (enum cluster_feature feature = 0; feature < CLUSTER_FEATURES; feature++) {
+        const struct cluster_feature_row *row = &cluster_feature_table[feature];
+        const json_t *level = json_object_get(features, row->name);
+        if (feature != CLUSTER_FEATURE_FLOTILLA && level != NULL &&
+            json_integer_value(level) < row->level_max) {
+            fprintf(stream, "%s is at level %lld; flotilla cluster upgrade raises it to %d.\n",
+                    row->name, json_integer_value(level), row->level_max);
+        }
+    }
+}
+
 static void print_upgrade_advice(const struct tool_options *options, const json_t *cluster)
 {
+    FILE *stream = options->prefers_tables ? stdout : stderr;
     long long supported = -1;
     FOR_EACH_ITEM (broker, json_object_get(cluster, "brokers")) {
         long long level_max = member_or_zero(broker, "level_max");
         supported = supported < 0 || level_max < supported ? level_max : supported;
     }
     if (supported > member_or_zero(cluster, "feature_level")) {
-        fprintf(options->prefers_tables ? stdout : stderr,
+        fprintf(stream,
                 "The cluster is at feature level %lld, and these brokers support level %lld.\n"
                 "flotilla cluster upgrade raises the level; older builds cannot run afterwards.\n",
                 member_or_zero(cluster, "feature_level"), supported);
     }
+    print_feature_advice(stream, json_object_get(cluster, "features"));
 }
 
-/* Brokers of an older release have no verdict. */
 static void print_problems(const struct tool_options *options)
 {
     struct admin_http_error error;
@@ -197,9 +213,7 @@ static void print_cluster(const struct tool_options *options, const json_t *clus
            member_or_zero(cluster, "partitions"), member_or_zero(cluster, "leaderless_partitions"));
     const json_t *brokers = json_object_get(cluster, "brokers");
     if (options->prefers_tables) {
-        if (member_or_zero(cluster, "feature_level") != 0) {
-            printf("feature level %lld\n", member_or_zero(cluster, "feature_level"));
-        }
+        printf("feature level %lld\n", member_or_zero(cluster, "feature_level"));
         table_print(brokers, broker_columns);
     } else {
         FOR_EACH_ITEM (broker, brokers) {

@@ -84,11 +84,11 @@ struct mirror_partition {
     int64_t limit_start_offset; /* goes with the limit of a delay topic; -1: none */
     int64_t next_offset;        /* behind the batches that were sent */
     int32_t epoch;              /* the source's leader epoch before that offset; -1: unknown */
-    int64_t source_start_offset; /* in the last response of the source, as the next field */
-    int64_t source_end_offset;
-    bool is_measured; /* the offsets above are known */
-    bool is_checked;  /* and has not failed since */
-    bool was_fetched; /* in this round, so the source has accepted the epoch */
+    int64_t source_start_offset; /* in the last response of the source */
+    int64_t source_end_offset;   /* in the same response */
+    bool is_measured;            /* the offsets above are known */
+    bool is_checked;             /* and has not failed since */
+    bool was_fetched;            /* in this round, so the source has accepted the epoch */
 };
 
 enum mirror_group_type { MIRROR_CONSUMER_GROUPS, MIRROR_SHARE_GROUPS, MIRROR_GROUP_TYPES };
@@ -129,7 +129,8 @@ struct mirror {
     struct admin_client source;
     struct tool_options source_options;
     struct security source_security;
-    int64_t copied_offsets; /* since the start, as the next two */
+    /* Three totals since the start: */
+    int64_t copied_offsets;
     int64_t copied_bytes;
     int64_t cleared_gaps;
     int64_t started_ms;
@@ -142,7 +143,6 @@ struct mirror {
     int64_t held_since_ms;   /* the first of the latest rounds that wrote no cut; 0: none */
     int64_t whole_cut_ms;    /* the last round that wrote all groups, or the start */
     struct map written[MIRROR_GROUP_TYPES]; /* the histories of mirror_groups.c */
-    bool marks_commits;                     /* the target keeps origins */
     int64_t next_producer_id;               /* of the target; -1: unknown */
     struct {
         struct admin_client source; /* has connections on which no fetch is under way */
@@ -156,7 +156,8 @@ struct mirror {
     struct mirror_topic *topics; /* one for each topic of the source */
     struct mirror_partition *partitions;
     int32_t partition_count;
-    struct partition_set source_partitions; /* in the same order, as the next two */
+    /* These three have the order of partitions: */
+    struct partition_set source_partitions;
     struct partition_set target_partitions;
     struct mirror_state *copies;
     int32_t topic_count;    /* of those that are copied */
@@ -208,10 +209,6 @@ json_t *mirror_preview(struct mirror *mirror);
 
 /* ---- Origins (docs/internals/design/mirror.md#origins) ---- */
 
-/* Asks for the feature level, and leaves *are_kept alone without one.  Returns false with the
- * client's error. */
-bool mirror_origins_are_kept(struct admin_client *target, bool *are_kept);
-
 /* The logs of the topics of a promotion. */
 struct mirror_logs {
     struct partition_set partitions;
@@ -225,14 +222,14 @@ int16_t mirror_origins_promote(struct admin_client *target, const struct mirror_
 void mirror_origins_take(struct mirror_topic *topic, const char *value);
 
 struct mirror_fitted {
-    int32_t commits; /* of a mirror, which lie within their logs now */
-    bool has_failed; /* after a message, as the next field */
-    bool lacks_rights;
+    int32_t commits;   /* of a mirror, which lie within their logs now */
+    bool has_failed;   /* a message has said why */
+    bool lacks_rights; /* a message has named the group */
 };
 
 /* Moves each commit of a mirror into its log. */
-struct mirror_fitted mirror_fit_commits(struct admin_client *target, const struct mirror_logs *logs,
-                                        bool has_marks);
+struct mirror_fitted mirror_fit_commits(struct admin_client *target,
+                                        const struct mirror_logs *logs);
 
 /* ---- Failures; a message that the round before has printed is not printed again ---- */
 

@@ -12,7 +12,7 @@
 #include <sys/param.h>
 
 static bool fit_group(struct admin_client *target, const struct mirror_logs *logs,
-                      struct group *group, bool has_marks, struct mirror_fitted *fitted)
+                      struct group *group, struct mirror_fitted *fitted)
 {
     struct group_offsets offsets = {.group = group->name};
     if (!group_offsets_fetch(target, admin_find_broker(target, group->coordinator), &offsets, 1,
@@ -25,9 +25,7 @@ static bool fit_group(struct admin_client *target, const struct mirror_logs *log
         int32_t position = partition_set_find(
             &logs->partitions,
             admin_find_partition(target, wire_string_from(item.topic), item.partition));
-        bool is_mirrored =
-            has_marks ? item.has_mirror_mark : !item.has_epoch && !group->has_had_members;
-        if (position < 0 || item.offset < 0 || !is_mirrored) {
+        if (position < 0 || item.offset < 0 || !item.has_mirror_mark) {
             continue;
         }
         const struct offset_range log = logs->ranges[position];
@@ -54,15 +52,14 @@ static bool fit_group(struct admin_client *target, const struct mirror_logs *log
     return offsets.error == WIRE_ERROR_NONE;
 }
 
-struct mirror_fitted mirror_fit_commits(struct admin_client *target, const struct mirror_logs *logs,
-                                        bool has_marks)
+struct mirror_fitted mirror_fit_commits(struct admin_client *target, const struct mirror_logs *logs)
 {
     struct groups groups = {0};
     target->reads_mirror_marks = true;
     struct mirror_fitted fitted = {.has_failed = !groups_list(target, &groups)};
     for (size_t i = 0; i < groups.count; i++) {
         struct group *group = &groups.items[i];
-        if (!fit_group(target, logs, group, has_marks, &fitted)) {
+        if (!fit_group(target, logs, group, &fitted)) {
             tool_fail("the group %s may have offsets outside the logs", group->name.data);
             fitted.has_failed = true;
         }

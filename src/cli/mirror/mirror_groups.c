@@ -20,8 +20,8 @@
 /* The offsets that this process has seen of a group in a partition; -1: unknown. */
 struct history {
     int64_t written; /* the last offset that the target got from the source */
-    int64_t theirs;  /* in the last round, as the next field */
-    int64_t ours;
+    int64_t theirs;  /* the source's offset in the last round */
+    int64_t ours;    /* the target's offset in the last round */
     enum { UNSEEN, IN_SOURCE, IN_TARGET } last_commit;
 };
 
@@ -78,8 +78,7 @@ static struct pairs pair_offsets(const struct mirror *mirror, const struct mirro
             int64_t start =
                 mirror->due != NULL ? mirror_due_start(mirror, pair.partition) : log.start;
             pair.theirs.offset = MIN(MAX(pair.theirs.offset, start), log.end);
-            pair.theirs.has_mirror_mark =
-                mirror->marks_commits && group->type == MIRROR_CONSUMER_GROUPS;
+            pair.theirs.has_mirror_mark = group->type == MIRROR_CONSUMER_GROUPS;
             pair.is_ahead = pair.ours != NULL && pair.ours->offset > pair.theirs.offset;
             pairs.items[pairs.count++] = pair;
         }
@@ -116,8 +115,8 @@ static bool is_from_mirror(const struct pairs *pairs, const struct pair *pair)
                                                       : pair->ours->has_mirror_mark;
 }
 
-/* Returns whether the target shows the opposite.  An older mirror has left commits without marks.
- */
+/* Returns whether the target shows that a consumer has written its offset.  A missing mark alone
+ * does not show that, because the target may still hold commits of an old mirror without marks. */
 static bool is_from_consumer(const struct pairs *pairs, const struct pair *pair)
 {
     return pair->ours != NULL && !pair->ours->has_mirror_mark &&
@@ -155,8 +154,9 @@ static void update_history(const struct pair *pair)
     history->ours = ours;
 }
 
-/* Without marks, a new process cannot know who has written an offset.  It goes back, which repeats
- * work and skips none.  A promotion is final, so it only names the difference. */
+/* Returns whether the mirror may take the target's offset for its own.  The offsets of queues have
+ * no marks, so a new process takes them for its own while the queue has had no worker.  The guess
+ * may repeat work, but skips none.  A promotion is final, so it makes no such guess. */
 static bool is_mirrored(const struct mirror *mirror, const struct pairs *pairs,
                         const struct pair *pair)
 {

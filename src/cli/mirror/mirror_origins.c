@@ -1,32 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * mirror_origins.c -- lets the target remember what has come from a mirror, where its feature level
- * allows that.
+ * mirror_origins.c -- marks a promoted topic with the source that it came from, and with the sum of
+ * its end offsets at the promotion (the config mirror.promoted.from).
  */
 #include "cli/mirror/mirror.h"
-
-#include "cluster/feature.h"
-#include "wire/api_versions.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-
-bool mirror_origins_are_kept(struct admin_client *target, bool *are_kept)
-{
-    struct api_versions_response response;
-    if (!admin_request_versions(target, &target->bootstrap, admin_version_of_api_versions,
-                                &response)) {
-        return false;
-    }
-    for (int32_t i = 0; i < response.finalized_features_count; i++) {
-        if (cluster_feature_find(response.finalized_features[i].name) == CLUSTER_FEATURE_FLOTILLA) {
-            *are_kept = response.finalized_features[i].max_version_level >= CLUSTER_LEVEL_ORIGINS;
-        }
-    }
-    return true;
-}
 
 int16_t mirror_origins_promote(struct admin_client *target, const struct mirror_logs *logs,
                                const struct admin_topic *topic, const char *origin)
@@ -37,7 +19,7 @@ int16_t mirror_origins_promote(struct admin_client *target, const struct mirror_
     uint64_t end_sum = 0;
     for (int32_t i = 0; i < topic->partition_count; i++) {
         int32_t position = partition_set_find(&logs->partitions, &topic->partitions[i]);
-        end_sum += (uint64_t)MAX(logs->ranges[position].end, 0); /* too low a sum proves nothing */
+        end_sum += (uint64_t)MAX(logs->ranges[position].end, 0); /* an unknown end is -1 */
     }
     size_t size = strlen(origin) + sizeof "@18446744073709551615";
     char *value = admin_allocate(target, size, 1);

@@ -316,11 +316,6 @@ bool mirror_plan(struct mirror *mirror)
         mirror_wait(mirror, "interrupted");
         return false;
     }
-    if (!mirror->marks_commits &&
-        !mirror_origins_are_kept(mirror->target, &mirror->marks_commits)) {
-        wait_for(mirror, mirror->target);
-        return false;
-    }
     report_missing(mirror, targets);
     forget_deleted(mirror);
     pair_partitions(mirror);

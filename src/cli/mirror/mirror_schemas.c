@@ -12,7 +12,6 @@
 #include "cli/client/log_cursor.h"
 #include "cli/client/restore_requests.h"
 #include "cli/tool/document.h"
-#include "cluster/feature.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -99,7 +98,7 @@ static bool reload_source(struct mirror *mirror)
 bool mirror_read_schemas(struct mirror *mirror)
 {
     struct admin_client *source = &mirror->schemas.source;
-    mirror->schemas.is_followed = mirror->source.level_max > 0 &&
+    mirror->schemas.is_followed = mirror->source.is_flotilla &&
                                   (mirror->topic_count > 0 || mirror->mode == MIRROR_PREVIEWS) &&
                                   !mirror_choice_excludes(&mirror->choice, MIRROR_SCHEMAS_TOPIC);
     if (!mirror->schemas.is_followed) {
@@ -156,7 +155,7 @@ static uint64_t id_of(const json_t *value)
     return (uint64_t)id;
 }
 
-/* A target below feature level 12 does not store the owner of a version. */
+/* Ignores the owner of a version, which an earlier mirror may not have copied. */
 static bool are_alike(const json_t *left, const json_t *right)
 {
     bool is_alike = json_equal(left, right);
@@ -239,11 +238,6 @@ static bool send_change(struct mirror *mirror, json_t *change, bool is_removal)
     }
     int16_t error = restore_request_schemas(target, records, count);
     memory_free(records);
-    if (error == WIRE_ERROR_POLICY_VIOLATION && is_removal) { /* an older release */
-        mirror_note(mirror, "the target's registry keeps what the source's has deleted: %s",
-                    target->error);
-        return true;
-    }
     if (error == WIRE_ERROR_POLICY_VIOLATION) {
         mirror_fail(mirror,
                     "no records are copied, because the target's registry refuses the source's "
@@ -256,17 +250,6 @@ static bool send_change(struct mirror *mirror, json_t *change, bool is_removal)
     return error == WIRE_ERROR_NONE;
 }
 
-static bool has_registry(struct mirror *mirror)
-{
-    struct admin_client *target = mirror->target;
-    if (!admin_negotiate(target) || target->level_max >= CLUSTER_LEVEL_REGISTRY) {
-        return true;
-    }
-    mirror_fail(mirror, "the source has schemas, and the target's release has no registry: upgrade "
-                        "it, or add --exclude " MIRROR_SCHEMAS_TOPIC);
-    return false;
-}
-
 bool mirror_write_schemas(struct mirror *mirror)
 {
     if (!mirror->schemas.is_followed ||
@@ -274,7 +257,7 @@ bool mirror_write_schemas(struct mirror *mirror)
         return true;
     }
     json_t *changes[CHANGES] = {json_object(), json_object(), json_object(), json_object()};
-    bool is_good = has_registry(mirror) && read_on(mirror, mirror->target, &mirror->schemas.ours);
+    bool is_good = read_on(mirror, mirror->target, &mirror->schemas.ours);
     find_changes(mirror->schemas.theirs.newest, mirror->schemas.ours.newest, changes);
     for (int i = 0; i < CHANGES; i++) {
         is_good = is_good &&

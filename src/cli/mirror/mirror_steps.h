@@ -191,7 +191,7 @@ static inline bool mirror_partition_is_copied(const struct mirror_partition *par
 static inline bool mirror_may_lack_end(const struct mirror *mirror,
                                        const struct mirror_topic *topic)
 {
-    return topic->is_compacted && mirror->source.level_max <= 0;
+    return topic->is_compacted && !mirror->source.is_flotilla;
 }
 
 #endif

@@ -47,8 +47,8 @@ static const char *number_text(const struct restore *restore, int64_t number)
     return admin_copy_string(restore->admin, wire_string_from(text));
 }
 
-/* The leaders' word reflects remote segments and their own defaults too.  In the back-up of an
- * older release it can be that of an earlier back-up. */
+/* Counts the partitions that their leaders have called compacted, which also reflects the leaders'
+ * own defaults.  In an old incremental backup, that flag may date from an earlier backup. */
 static uint32_t count_compacted(const struct restore *restore, const struct cluster_topic *old)
 {
     uint32_t count = 0;
@@ -135,7 +135,7 @@ static const char *override_of(const struct restore *restore, const struct clust
     const char **value = own != NULL ? &own : &inherited;
     if (strcmp(row->name, INSYNC_CONFIG) == 0 && *value != NULL && factor > 0 &&
         factor < strtol(*value, NULL, 10)) {
-        *value = number_text(restore, factor); /* or older brokers would refuse acks=all */
+        *value = number_text(restore, factor); /* it must not exceed the new replication factor */
     }
     if (own != NULL || inherited == NULL) {
         return own;

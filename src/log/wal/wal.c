@@ -152,11 +152,8 @@ static void job_succeeded(struct log_wal *wal, enum wal_job job)
         wal_whole_blocks(part < WAL_FILE_BYTES_MAX ? (uint32_t)part : WAL_FILE_BYTES_MAX);
     wal->is_open = job != WAL_JOB_REMOVE;
     if (job != WAL_JOB_WRITE_BACK) {
-        wal->file_bytes[0] = WAL_BLOCK_BYTES - wal_generation_position(wal->files.version);
-        wal->file_bytes[1] = wal->file_bytes[0];
-        if (job == WAL_JOB_REMOVE) {
-            wal->due_ns = 0; /* outdated files are made anew at once */
-        }
+        wal->file_bytes[0] = 0;
+        wal->file_bytes[1] = 0;
         return;
     }
     wal->first_generation = wal->generation;
@@ -206,8 +203,6 @@ static void start_job(struct log_wal *wal, enum wal_job job)
     wal->due_ns = job == WAL_JOB_GROW_RESERVE ? wal->due_ns : NEVER;
     io_timer_stop(wal->stream->loop, &wal->timer);
     if (job == WAL_JOB_CREATE) {
-        wal->files.version =
-            wal->options.keeps_notes ? WAL_FORMAT_VERSION_NOTES : WAL_FORMAT_VERSION_1;
         wal->files.made_ms = io_wall_ms(wal->stream->loop);
     }
     if (job == WAL_JOB_GROW_RESERVE) {
@@ -247,14 +242,13 @@ static bool is_generation_long(const struct log_wal *wal)
 static enum wal_job due_job(const struct log_wal *wal)
 {
     bool is_time = io_now_ns(wal->stream->loop) >= wal->due_ns;
-    bool is_closing = wal->is_ending || (wal->is_open && log_wal_is_outdated(wal));
     if (wal->generation_bytes > 0) {
-        if (is_time || is_closing || is_generation_long(wal)) {
+        if (is_time || wal->is_ending || is_generation_long(wal)) {
             return WAL_JOB_WRITE_BACK;
         }
         return wal_reserve_should_grow(&wal->reserve) ? WAL_JOB_GROW_RESERVE : WAL_JOB_NONE;
     }
-    if (is_closing) {
+    if (wal->is_ending) {
         return wal->is_open ? WAL_JOB_REMOVE : WAL_JOB_NONE;
     }
     if (!is_time) {
@@ -340,19 +334,14 @@ void log_wal_free(struct log_wal *wal)
 /* Makes no files yet, so that a shard without logs has none. */
 void log_stream_begin_wal(struct log_stream *stream, const struct log_wal_options *options)
 {
-    require(options->failed != NULL);
-    if (stream->wal != NULL) {
-        stream->wal->options.keeps_notes |= options->keeps_notes;
-        if (stream->wal->is_open) {
-            log_wal_advance(stream->wal);
-        }
-        return;
-    }
+    require(options->failed != NULL && stream->wal == NULL);
     struct log_wal *wal = memory_allocate_zeroed(sizeof *wal);
     wal->stream = stream;
     wal->options = *options;
-    wal->files = (struct wal_files){
-        .directory = options->directory, .shard = options->shard, .salt = options->salt};
+    wal->files = (struct wal_files){.directory = options->directory,
+                                    .shard = options->shard,
+                                    .version = WAL_FORMAT_VERSION_NOTES,
+                                    .salt = options->salt};
     wal->first_generation = 1;
     wal->generation = 1;
     wal->free_bytes = UINT64_MAX;

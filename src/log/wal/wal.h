@@ -107,12 +107,6 @@ struct log_wal {
         is_abandoned; /* no job starts any more, and live generations stay for the next start */
 };
 
-/* Returns true when the files must be made anew, in a newer version.  They take no records then. */
-static inline bool log_wal_is_outdated(const struct log_wal *wal)
-{
-    return wal->options.keeps_notes && !wal_files_have_notes(&wal->files);
-}
-
 /* Notes a record of whole blocks in the flush that starts now. */
 void log_wal_record_added(struct log_wal *wal, uint32_t length_bytes);
 /* Starts the writes or the job that are due. */

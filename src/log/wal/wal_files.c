@@ -98,9 +98,6 @@ void wal_files_encode_note(const struct wal_files *files, uint64_t generation,
 
 int wal_files_label(struct wal_files *files, uint64_t generation, uint32_t file_bytes)
 {
-    if (!wal_files_have_notes(files)) {
-        return 0;
-    }
     uint8_t label[WAL_NOTE_BYTES];
     wal_files_encode_note(files, generation, 0, file_bytes, label);
     int result = io_file_write(files->generations[generation % 2], WAL_SPARE_LABEL_POSITION, label,
@@ -115,15 +112,11 @@ static int remove_note(const struct wal_files *files)
     char *path = wal_files_note_path(files);
     int result = io_path_remove(path);
     memory_free(path);
-    return result < 0 || !wal_files_have_notes(files) ? result
-                                                      : io_directory_sync(files->directory);
+    return result < 0 ? result : io_directory_sync(files->directory);
 }
 
 static int create_note(struct wal_files *files, uint64_t generation)
 {
-    if (!wal_files_have_notes(files)) {
-        return 0;
-    }
     uint8_t note[WAL_NOTE_BYTES];
     wal_files_encode_note(files, generation, 0, 0, note);
     char *path = wal_files_note_path(files);
@@ -154,11 +147,7 @@ static int create_generation(struct wal_files *files, uint64_t generation)
     int result = io_file_open(file, path, IO_OPEN_CREATE);
     memory_free(path);
     result = result < 0 ? result : io_file_truncate(*file, WAL_BLOCK_BYTES);
-    if (result < 0) {
-        return result;
-    }
-    return wal_files_have_notes(files) ? wal_files_label(files, generation, 0)
-                                       : io_file_sync(*file);
+    return result < 0 ? result : wal_files_label(files, generation, 0);
 }
 
 int wal_files_create(struct wal_files *files, uint64_t first_generation)

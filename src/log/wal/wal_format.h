@@ -37,7 +37,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define WAL_FORMAT_VERSION_1 1
+#define WAL_FORMAT_VERSION_1 1 /* without labels and notes; only read */
 #define WAL_FORMAT_VERSION_NOTES 2
 #define WAL_BLOCK_BYTES 4096u /* no write touches a block of an earlier record */
 #define WAL_HEAD_BYTES 44u

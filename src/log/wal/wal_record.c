@@ -186,7 +186,7 @@ static bool fits(const struct log_wal *wal, uint64_t length_bytes)
 
 bool log_wal_may_cover(const struct log_wal *wal, const struct log *log)
 {
-    return wal != NULL && wal->is_open && !log_wal_is_outdated(wal) && log->number != 0 &&
+    return wal != NULL && wal->is_open && log->number != 0 &&
            log->control_log.end_position <= UINT32_MAX && log_submit_only_appends(log);
 }
 
@@ -222,9 +222,7 @@ void log_wal_cover(struct log_wal *wal, struct log_flush_job *job)
         may_defer(&record) && wal_deferred_take_reserve(wal, record.segment_block_bytes);
     record.table = buf_new(table_bytes + (size_t)2 * WAL_NOTE_BYTES);
     record.table->length_bytes = WAL_HEAD_BYTES;
-    if (wal_files_have_notes(&wal->files)) {
-        add_label(&record, record.table->data + table_bytes);
-    }
+    add_label(&record, record.table->data + table_bytes);
     log_flush_begin_wal_record(record.flush, wal->files.generations[wal->generation % 2],
                                wal_generation_position(wal->files.version) + wal->generation_bytes);
     log_flush_extend(record.flush,
@@ -234,9 +232,7 @@ void log_wal_cover(struct log_wal *wal, struct log_flush_job *job)
     write_head(&record);
     add_zeros(&record);
     log_flush_barrier(record.flush, NULL, wal->files.generations[wal->generation % 2]);
-    if (wal_files_have_notes(&wal->files)) {
-        add_note(&record, record.table->data + table_bytes + WAL_NOTE_BYTES);
-    }
+    add_note(&record, record.table->data + table_bytes + WAL_NOTE_BYTES);
     buf_release(record.table);
     log_wal_record_added(wal, wal_whole_blocks((uint32_t)record.length_bytes));
 }

@@ -14,9 +14,7 @@ static bool load(struct share_window *window, const struct buf *value)
     arena_init(&arena, SHARE_STATE_DECODED_BYTES_MAX);
     ensure(share_state_decode(
         &state, (struct wire_bytes){value->data, (int32_t)value->length_bytes}, &arena));
-    *window = (struct share_window){.rules = {.delivery_count_limit = 5,
-                                              .backoff_ms = 10,
-                                              .stores_locks = state.window.length > 0}};
+    *window = (struct share_window){.rules = {.delivery_count_limit = 5, .backoff_ms = 10}};
     bool is_valid = state.start_offset < 0 || share_state_restore(&state, window);
     ensure(window->counts.unfinished <= SHARE_UNFINISHED_MAX);
     arena_free(&arena);

@@ -12,8 +12,8 @@ import termios
 import time
 
 import pytest
-import release_build
 from cluster import BUILD, PATIENCE_SECONDS, Cluster, log_messages, wait_for
+from levels import FLOOR, released_broker
 from messages import Client, batch
 from admin.test_admin_port import ALLOW, DESCRIBE, LISTED, Port, add_acl, basic
 from watched import append, commit, commit_by, coordinator_of, create_on, join, samples, shown, until_done
@@ -222,18 +222,16 @@ def test_lost_brokers_are_named_and_their_numbers_are_unknown(cluster, client):
     health_with(watcher)
 
 
-@pytest.mark.skipif(not (release_build.ROOT / ".git").exists(), reason="a source archive has no release before")
-def test_a_broker_of_the_release_before_is_a_gap_and_no_problem(make_cluster):
-    mixed = make_cluster(**FEW_GROUPS)
-    mixed.brokers[3].program = release_build.broker_of(release_build.WITHOUT_LEVELS)
+def test_a_broker_of_the_release_before_reports_like_the_others(make_cluster):
+    mixed = make_cluster(founding_level=FLOOR, **FEW_GROUPS)
+    mixed.brokers[3].program = released_broker()
     watcher = mixed.start().brokers[1]
     with Client(watcher.kafka_port) as client:
         create_on(client, "old", [3, 1, 2])
     written = append(mixed, "old", 9, age_s=100)
-    group = next(name for name in "abcde" if coordinator_of(mixed, name).number != 3)
-    commit(mixed, group, "old", 2)
-    assert oldest_unread(shown(watcher, "group", group, has_lag(7))) == written
-    assert health_with(watcher)["missing"] == [{"broker": 3, "reason": "runs an older release"}]
+    commit(mixed, "readers", "old", 2)
+    assert oldest_unread(shown(watcher, "group", "readers", has_lag(7))) == written
+    assert health_with(watcher)["missing"] == []
     assert mixed.brokers[3].metric("flotilla_connections_total", 'result="bad_input"') == 0
 
 

@@ -6,8 +6,8 @@ import threading
 
 import pytest
 
-from cluster import wait_for
-from levels import upgrade
+from cluster import BUILD, wait_for
+from levels import released_broker, use_program
 from mock_bucket import MockBucket, hang_up
 from archiving.test_backups import Archive
 from archiving.test_tier_uploads import TOPIC, Tiered
@@ -19,6 +19,14 @@ LISTINGS = 'flotilla_archive_requests_total{operation="list"}'
 @pytest.fixture
 def make_tiered(make_cluster, tmp_path):
     return lambda **options: Tiered(make_cluster, tmp_path / "archive", **options)
+
+
+@pytest.fixture
+def unclaimed(make_cluster, tmp_path):
+    """A cluster of the release before, at a feature level that makes no claims."""
+    def make(**keys):
+        return use_program(make_cluster(founding_level=8, **keys), released_broker())
+    return Tiered(make, tmp_path / "archive")
 
 
 def wait_for_problems(tiered, *codes):
@@ -149,27 +157,15 @@ def test_health_names_an_abandoned_history_that_the_log_has_outgrown(make_tiered
     wait_for_problems(tiered, "archive_ahead")
 
 
-def test_a_copy_below_level_9_spares_later_records(make_tiered, tmp_path):
-    tiered = make_tiered(founding_level=8).create()
-    objects = go_back_in_time(tiered, tmp_path / "spare")
-    wait_for_problems(tiered, "archive_ahead")
-    assert tiered.objects() == objects
-    assert "feature level 9" in tiered.cluster.tool("archive", "claim", "--yes", check=False).stderr
-    assert not markers(tiered)
-    upgrade(tiered.cluster)
-    wait_for(lambda: markers(tiered), "the first claim")
-
-
-def test_a_copy_from_before_the_first_claim_is_fenced(make_tiered, tmp_path):
-    tiered = make_tiered(founding_level=8)
-    exchange(tiered, tmp_path / "spare")
-    upgrade(tiered.cluster)
-    wait_for(lambda: markers(tiered), "the first claim")
-    exchange(tiered, tmp_path / "spare")
-    wait_for_problems(tiered, "archive_fenced")
-    upgrade(tiered.cluster)
-    outlast_grace_periods(tiered)
-    claim(tiered)
+def test_a_copy_from_before_the_first_claim_is_fenced(unclaimed, tmp_path):
+    use_program(unclaimed.cluster, BUILD / "flotillad")
+    assert not markers(unclaimed)
+    exchange(unclaimed, tmp_path / "spare")
+    wait_for(lambda: markers(unclaimed), "the first claim")
+    exchange(unclaimed, tmp_path / "spare")
+    wait_for_problems(unclaimed, "archive_fenced")
+    outlast_grace_periods(unclaimed)
+    claim(unclaimed)
 
 
 @pytest.mark.slow

@@ -10,10 +10,9 @@ import subprocess
 
 import pytest
 
-import release_build
 from cluster import PATIENCE_SECONDS, wait_for
+from levels import released_broker
 from messages import Reader, batch, crc32c, read_struct, schema, section, write_struct
-from upgrades.test_upgrade import broker_of
 from transactional import GROUP, Brokers, Producer, decode, first_error, succeed
 
 MANIFEST_HEAD_BYTES = 10
@@ -380,7 +379,7 @@ def test_back_ups_go_on_beside_the_release_before(make_cluster, tmp_path):
     cluster = make_cluster(tls=False, archive_url=f"file://{tmp_path}/archive", leader_balance="false", **SMALL_OBJECTS)
     this_build = cluster.brokers[1].program
     for broker in cluster.brokers.values():
-        broker.program = broker_of(release_build.BEFORE)
+        broker.program = released_broker()
     archive = Archive(cluster.start(), tmp_path / "archive")
     cluster.create_topic("t")
     lines = archive.produce("t", 300)

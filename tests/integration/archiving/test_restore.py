@@ -11,7 +11,7 @@ import stored_queues
 from cluster import Cluster, wait_for
 from conftest import show_logs
 from disk import Disk
-from levels import NEWEST, wait_for_level
+from levels import NEWEST, released_broker, use_program, wait_for_level
 from messages import Client, batch
 from restored_loop import KEYS, BackedUpLoop, back_up, destroy
 from secured import ADMIN, HASHES, SASL_WITHOUT_TLS, RefusedError, SaslClient, secure
@@ -291,7 +291,8 @@ def test_copies_are_compacted_only_where_two_defaults_let_the_source_compact(mak
 
 @pytest.mark.parametrize("file_default", ["delete", "compact"])
 def test_a_manifest_without_defaults_gives_no_policy_that_the_source_lacked(make_cluster, tmp_path, file_default):
-    old = make_cluster(archive_url=f"file://{tmp_path}/archive", topic_defaults=f"[cleanup.policy={file_default}]", founding_level=9, **SMALL).start()
+    old = make_cluster(archive_url=f"file://{tmp_path}/archive", topic_defaults=f"[cleanup.policy={file_default}]", founding_level=9, **SMALL)
+    use_program(old, released_broker()).start()
     old.create_topic("idle")
     succeed(produce(Brokers.of(old), "idle", batch(["value"], key=b"key")))
     targets = [make_cluster(topic_defaults=f"[cleanup.policy={policy}]", **SMALL).start() for policy in ("delete", "compact")]
@@ -354,10 +355,8 @@ def test_only_a_user_whom_no_acl_can_lock_out_restores_acls(make_cluster, tmp_pa
     assert try_login(port), "a user that exists keeps its password"
 
 
-@pytest.mark.parametrize("level, skipped_ids_max", [(6, 10**6), (NEWEST, 2**32 - 1)])
-def test_the_broker_checks_what_a_restore_sends(make_cluster, level, skipped_ids_max):
-    cluster = make_cluster(founding_level=level, **SMALL).start()
-    wait_for_level(cluster, level)
+def test_the_broker_checks_what_a_restore_sends(make_cluster):
+    cluster = make_cluster(**SMALL).start()
     brokers = Brokers.of(cluster)
     good = {"user": "alice", "mechanism": 1, "iterations": 4096, "salt": b"s", "stored_key": bytes(32), "server_key": bytes(32)}
     for fault in ({"user": ""}, {"mechanism": 3}, {"iterations": 0}, {"salt": b""}, {"stored_key": b"short"}):
@@ -365,26 +364,23 @@ def test_the_broker_checks_what_a_restore_sends(make_cluster, level, skipped_ids
         assert answer["error_code"] == UNACCEPTABLE_CREDENTIAL
     assert brokers.ask_port(brokers.ports[0], "describe_user_scram_credentials", 0, users=None)["results"] == []
     assert [brokers.ask_port(brokers.ports[0], "restore_metadata", 0, next_producer_id=wanted)["next_producer_id"]
-            for wanted in (-5, 7, 7, 2**63 - 1)] == [0, 7, 7, 7 + skipped_ids_max]
+            for wanted in (-5, 7, 7, 2**63 - 1)] == [0, 7, 7, 7 + 2**32 - 1]
     create_topic(brokers, "jobs")
     assert first_error(brokers.ask((GROUP, "jobs"), "alter_share_group_offsets", 0, group_id="jobs", topics=[
         {"topic_name": "jobs", "partitions": [{"state": b"no state"}]}])) == INVALID_REQUEST
 
 
-@pytest.mark.parametrize("level", [6, NEWEST])
-def test_a_restore_skips_the_producer_ids_that_shards_have_reserved(make_cluster, tmp_path, level):
+def test_a_restore_skips_the_producer_ids_that_shards_have_reserved(make_cluster, tmp_path):
     old = make_cluster(archive_url=f"file://{tmp_path}/archive", **SMALL).start()
     wait_for_level(old, NEWEST)
     with Client(old.brokers[1].kafka_port) as client:
         succeed(client.ask("restore_metadata", 0, next_producer_id=10**8)["error_code"])
     back_up(old)
-    target = make_cluster(founding_level=level, **SMALL).start()
-    wait_for_level(target, level)
+    target = make_cluster(**SMALL).start()
     with Client(target.brokers[1].kafka_port) as client:
         assert client.ask("init_producer_id", 2, transactional_id=None)["producer_id"] == 0
-        hints = restore(target, tmp_path / "archive").stderr.count("flotilla cluster upgrade")
+        restore(target, tmp_path / "archive")
         assert client.ask("init_producer_id", 2, transactional_id=None)["producer_id"] > 10**8
-    assert hints == (level < NEWEST)
 
 
 # ---- One archive, restored in many ways ----

@@ -7,7 +7,6 @@ import time
 import pytest
 
 from cluster import wait_for
-from levels import upgrade
 from messages import batch, batches
 from transactional import Brokers, Producer, decode, first_error, succeed, visible
 
@@ -160,14 +159,6 @@ def test_tiering_needs_an_archive(shared_cluster, topic_name):
     assert "archive_url" in result.stderr
 
 
-def test_tiering_needs_level_5(make_tiered):
-    tiered = make_tiered(founding_level=4)
-    assert try_create(tiered.brokers, TOPIC, TIERED) == INVALID_CONFIG
-    upgrade(tiered.cluster)
-    tiered.create().produce(1)
-    tiered.wait_for_empty_disks()
-
-
 # ---- Uploads ----
 
 @pytest.mark.slow
@@ -237,13 +228,16 @@ def test_records_stay_on_disk_while_the_archive_is_away(make_tiered):
 
 
 def test_replicas_keep_their_records_when_the_directory_is_not_shared(make_cluster, tmp_path):
-    cluster = make_cluster(size=3, retention_check_ms=100, leader_balance="false", founding_level=8)  # without a claim
+    cluster = make_cluster(size=3, retention_check_ms=100, leader_balance="false")
     for number, broker in cluster.brokers.items():
         broker.extra["archive_url"] = f"file://{tmp_path}/archive{number}"
     tiered = Tiered(lambda **_: cluster, None).create()
+    marker, = wait_for(lambda: list(tmp_path.glob("archive*/*/owner/*/[0-9]*")), "the claim")
+    uploader = int(marker.parents[3].name.removeprefix("archive"))  # the others miss the marker, and upload nothing
+    cluster.tool("topic", "reassign", TOPIC, "--replicas", ",".join(map(str, sorted(cluster.brokers, key=lambda n: n != uploader))), "--wait")
+    wait_for(lambda: cluster.tool("topic", "elect", TOPIC, check=False) and cluster.leader_of(TOPIC).number == uploader, "the leader")
     tiered.produce(5)
-    wait_for(lambda: tiered.end in tiered.local_starts().values(), "the broker that has uploaded drops its segments")
-    uploader = next(number for number, start in tiered.local_starts().items() if start == tiered.end)
+    wait_for(lambda: tiered.local_starts()[uploader] == tiered.end, "the broker that has uploaded drops its segments")
     for number in cluster.brokers.keys() - {uploader}:
         broker = cluster.brokers[number]
         broker.wait_for_log("archive_url must name the same place on all brokers")

@@ -375,14 +375,6 @@ def test_no_id_of_the_source_is_given_again(target, options, pages, passes, next
     assert register(target, "new", '"long"')["id"] == next_id
 
 
-def test_below_level_12_an_import_needs_the_highest_id(make_cluster):
-    target = new_shell(make_cluster(size=1, registry=True, founding_level=11))
-    with serving(foreign({"a": {}, "b": {}})) as (url, _):
-        assert "flotilla cluster upgrade" in target.refusal(f"flotilla schema import --from {url} --exclude b")
-        target(f"flotilla schema import --from {url} --exclude a")
-    assert register(target, "new", '"long"')["id"] == 3
-
-
 def test_a_dry_run_finds_what_the_import_finds(target):
     register(target, "gone", '"long"')
     target("flotilla schema delete gone && flotilla schema delete gone --permanent")

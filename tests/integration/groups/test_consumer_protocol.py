@@ -2,7 +2,7 @@
 import json
 
 import pytest
-from levels import upgrade
+from levels import start_with_features_off, upgrade
 from members import FENCED_EPOCH, UNKNOWN_MEMBER, ClassicMember, Member, describe, settle
 from transactional import GROUP, Brokers, first_error, succeed
 from watched import append, create_on, samples, shown
@@ -152,13 +152,13 @@ def test_configs_of_a_group_are_set_replaced_and_deleted(brokers):
 
 
 def test_the_protocol_waits_for_the_upgrade_and_follows_the_config_file(make_cluster):
-    cluster = make_cluster(size=1, founding_level=1, group_consumer_assignors="[range]", group_consumer_max_size=2,
-                           group_consumer_migration_policy="downgrade", **KEYS).start()
+    cluster = make_cluster(size=1, group_consumer_assignors="[range]", group_consumer_max_size=2,
+                           group_consumer_migration_policy="downgrade", **KEYS)
+    start_with_features_off(cluster)
     cluster.create_topic("work")
     brokers = Brokers.of(cluster)
     member = Member(brokers, "early", "work")
     assert member.ask()["error_code"] == describe(brokers, "early")["error_code"] == UNSUPPORTED_VERSION
-    assert configure(brokers, "early", (SESSION, "9000")) == INVALID_REQUEST
     assert "no such group" in cluster.tool("group", "describe", "early", check=False).stderr
     cluster.brokers[1].wait_for_log("group.version is off")
     upgrade(cluster)

@@ -1,7 +1,7 @@
 """Streams groups (KIP-1071) on real brokers: internal topics, configs, failover, and the feature."""
 import json
 
-from levels import upgrade
+from levels import start_with_features_off, upgrade
 from members import FENCED_EPOCH, StreamThread
 from transactional import GROUP, Brokers, Producer, first_error, succeed
 
@@ -13,7 +13,7 @@ KEYS = {"tls": False, "offsets_topic_partitions": 1, "transaction_topic_partitio
 
 
 def test_threads_get_their_topics_and_keep_their_tasks_through_a_failover(make_cluster):
-    cluster = make_cluster(**KEYS, founding_level=3).start()
+    cluster = start_with_features_off(make_cluster(**KEYS))
     cluster.create_topic("lines", partitions=2)
     brokers = Brokers.of(cluster)
     first, second = (StreamThread(brokers, "count", "lines", "count-changelog") for _ in range(2))

@@ -1,21 +1,17 @@
-"""Checks the limits on shards and brokers, and what feature level 8 changes for a growing cluster."""
+"""Checks the limits on shards and brokers."""
 import itertools
 import os
 import string
-import time
 
 import pytest
 
 from cluster import wait_for
-from levels import upgrade, wait_for_level
 from messages import Client, batch
 from membership.test_membership import add_broker, rows
-from membership.test_reassignment import moving
 from transactional import Brokers, Producer, first_error
 
 SHARDS_MAX = 64
 BROKERS_MAX = 128
-BROKERS_MAX_AT_LEVEL_7 = 16
 
 
 @pytest.mark.alone  # under TSan its threads starve other tests
@@ -57,7 +53,6 @@ def register_absent_brokers(cluster, numbers):
         identity = {"broker_id": number, "incarnation": start, "peer_host": "127.0.0.1", "peer_port": port,
                     "directory_id": os.urandom(16), "directory_starts": [start]}
         with Client(controller.peer_port) as client:
-            client.client_id = b"profile"
             client.post("peer_hello", 0, cluster_id=cluster_id, shard_count=1, **identity)
             assert client.read_frame()[4:6] == bytes(2), "the error code"
             answer = client.ask("register_broker", 0, kafka_host="127.0.0.1", kafka_port=port, **identity)
@@ -82,20 +77,6 @@ def check_serves(cluster, broker):
     assert Brokers([cluster.brokers[1].kafka_port]).read("own") == ["served"]
 
 
-def test_a_17th_broker_is_refused_at_level_7_and_serves_after_the_upgrade(make_cluster):
-    cluster = make_cluster(size=1, tls=False, shards=1, founding_level=7).start()
-    for number in range(2, BROKERS_MAX_AT_LEVEL_7 + 1):
-        add_broker(cluster, number)
-    cluster.wait_until_ready()
-    check_refused(cluster, 17, "the cluster has 16 brokers, which is the maximum at its feature level: run flotilla cluster upgrade")
-
-    refused = cluster.brokers.pop(17)
-    upgrade(cluster)
-    cluster.brokers[17] = refused
-    refused.start()
-    check_serves(cluster, refused)
-
-
 def test_the_129th_broker_is_refused_and_the_128th_may_restart(make_cluster):
     cluster = make_cluster(size=1, tls=False).start()
     register_absent_brokers(cluster, range(2, BROKERS_MAX))
@@ -106,20 +87,3 @@ def test_the_129th_broker_is_refused_and_the_128th_may_restart(make_cluster):
     last.kill()
     last.start()
     check_serves(cluster, last)
-
-
-def test_auto_balance_moves_nothing_until_the_upgrade(make_cluster):
-    cluster = make_cluster(size=1, tls=False, founding_level=7, auto_balance="all", auto_balance_interval_ms=100).start()
-    cluster.create_topic("uneven", 4, 1)
-    add_broker(cluster, 2)
-    cluster.wait_until_ready()
-    wait_for_level(cluster, 7)
-
-    def holders():
-        return sorted(number for reports in cluster.groups("uneven").values() for number in reports)
-
-    wait_for(lambda: "uneven" in cluster.tool("cluster", "balance", check=False).stdout, "a plan with moves")
-    time.sleep(3)  # the balancer's chance to act on it
-    assert holders() == [1, 1, 1, 1] and not moving(cluster)
-    upgrade(cluster)
-    wait_for(lambda: holders() == [1, 1, 2, 2] and not moving(cluster), "an even topic")

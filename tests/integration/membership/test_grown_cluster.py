@@ -3,12 +3,11 @@ import shutil
 
 import pytest
 from cluster import wait_for
-from release_build import BEFORE
-from upgrades.test_upgrade import broker_of
+from levels import released_broker
 
 FOREIGN = "was founded separately"
 CHOSEN = {"founding_cluster_id": "MkU3OEVBNTcwNTJENDM2Qg"}
-CONFIGS = {"random id": {}, "chosen id": CHOSEN, "no founding id": CHOSEN | {"founding_level": 13}}
+CONFIGS = {"random id": {}, "chosen id": CHOSEN}
 with_every_id = pytest.mark.parametrize("config", CONFIGS.values(), ids=CONFIGS)
 
 
@@ -70,11 +69,10 @@ def test_a_second_cluster_does_not_merge_with_the_first(make_cluster, config):
     first.stop()
     name_controllers(cluster, 1, 2, 3)
     check_refusal_at_start(first)
-    if "founding_level" not in config:
-        first.stop()
-        cluster.extra.pop("founding_cluster_id", None)
-        (first.directory / "meta").unlink()
-        check_refusal_at_start(first)
+    first.stop()
+    cluster.extra.pop("founding_cluster_id", None)
+    (first.directory / "meta").unlink()
+    check_refusal_at_start(first)
     first.replace_disk()
     check_orders(cluster)
 
@@ -129,11 +127,11 @@ def test_the_first_broker_stays_a_member_without_its_meta(make_cluster, config):
 
 
 def test_an_upgrade_keeps_members_whose_lists_of_founders_differ(make_cluster):
-    cluster = make_cluster(tls=False, **CHOSEN)
+    cluster = make_cluster(tls=False, founding_level=13, **CHOSEN)  # stores no founding id
     first = cluster.brokers[1]
     newest = first.program
     for broker in cluster.brokers.values():
-        broker.program = broker_of(BEFORE)
+        broker.program = released_broker()
     populate(found(cluster))
     wait_for(lambda: cluster.tool("cluster", "status").stdout.count("live  controller") == 3, "three voters")
     first.stop()

@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from cluster import Broker, wait_for
-from levels import NEWEST, upgrade, wait_for_level
+from levels import released_broker, use_program
 from messages import Client
 from transactional import first_error
 
@@ -84,8 +84,14 @@ def create_on_broker_4(broker, topic):
 
 @pytest.fixture
 def learner_ahead(make_cluster, request):
-    """Brokers 2 and 3 are lost.  Broker 4 has no vote, and holds a topic whose creation broker 1 has missed."""
-    cluster = make_cluster(size=3, tls=False, founding_level=getattr(request, "param", NEWEST)).start()
+    """Brokers 2 and 3 are lost.  Broker 4 has no vote, and holds a topic whose creation broker 1 has missed.
+
+    With a level as parameter, the founders run the release before at that level.  Below level 7 its recovery gives
+    the forgotten group id out again."""
+    cluster = make_cluster(size=3, tls=False)
+    if hasattr(request, "param"):
+        use_program(cluster, released_broker()).extra["founding_level"] = request.param
+    cluster.start()
     cluster.extra["controllers"] = f"[{', '.join(f'{n}@{b.host}:{b.peer_port}' for n, b in cluster.brokers.items())}]"
     first, learner = cluster.brokers[1], cluster.brokers.setdefault(4, Broker(cluster, 4))
     learner.start()
@@ -146,7 +152,6 @@ def new_producer_id(broker):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("learner_ahead", [6, NEWEST], indirect=True)
 def test_a_new_producer_gets_no_forgotten_id(learner_ahead):
     learner_ahead.brokers[4].kill()
     recover(learner_ahead, 1, "2,3,4", "--yes")
@@ -155,10 +160,9 @@ def test_a_new_producer_gets_no_forgotten_id(learner_ahead):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("size", [1, 3])
-@pytest.mark.parametrize("is_declared, level", [(True, NEWEST), (False, NEWEST), (False, 6)])
-def test_each_restore_of_the_same_snapshots_gives_out_other_producer_ids(make_cluster, size, is_declared, level):
-    cluster = make_cluster(size=size, tls=False, founding_level=level).start()
-    wait_for_level(cluster, level)
+@pytest.mark.parametrize("is_declared", [True, False])
+def test_each_restore_of_the_same_snapshots_gives_out_other_producer_ids(make_cluster, size, is_declared):
+    cluster = make_cluster(size=size, tls=False).start()
     brokers = list(cluster.brokers.values())
     for broker in brokers:
         broker.kill()
@@ -178,11 +182,6 @@ def test_each_restore_of_the_same_snapshots_gives_out_other_producer_ids(make_cl
         if size > 1 and is_declared:
             cluster.tool(*order, timeout=200)
         cluster.wait_until_ready()
-        if level < NEWEST:
-            for _ in range(4):  # each shard reserves a block
-                new_producer_id(brokers[0])
-            upgrade(cluster)
-            cluster.create_topic("behind-the-skip")
         ids.add(new_producer_id(brokers[0]))
     assert len(ids) == 3 and sorted(ids)[1] >= 10**8
 

@@ -6,14 +6,11 @@ import time
 import mirrored
 import pytest
 from cluster import PATIENCE_SECONDS, Cluster, wait_for
-from levels import FEATURE, wait_for_level
 from messages import batch
 from mirror_pair import FAILED, FORGETFUL, SMALL, Pair, commit, committed, configs, fault, said, wait_until_dropped
 from registry_api import Registry, record
-from release_build import RELEASED
 from slow_link import SlowLink
-from upgrades.test_released import unpack
-from transactional import Producer, first_error
+from transactional import Producer
 
 
 @pytest.fixture(scope="module")
@@ -382,18 +379,6 @@ def test_no_record_comes_to_a_registry_with_other_schemas_under_its_ids(registri
     assert pair.catch_up("--exclude _schemas")["offsets"] == 1
 
 
-def test_the_tool_sends_no_metadata_or_options_to_a_target_that_may_drop_them(make_cluster):
-    pair = Pair(*(make_cluster(registry=True, **SMALL, **more).start() for more in ({}, {"founding_level": 11})))
-    pair.source.create_topic("typed")
-    theirs = Registry(pair.source.brokers[1])
-    for config in ({"normalize": True}, {"compatibilityPolicy": "LENIENT"}):
-        theirs.ok("PUT", "/config/a", config)
-        assert "need feature level 12 in the target" in pair.refusal("run --exit")
-        theirs.ok("DELETE", "/config/a")
-    theirs.register("a", record(), metadata={"properties": {"a": "b"}})
-    assert "need feature level 12 in the target" in pair.refusal("run --exit")
-
-
 def test_an_error_in_the_metadata_is_not_taken_for_an_empty_registry(registries):
     pair, theirs, _ = registries
     theirs.register("typed-value", record())
@@ -575,23 +560,6 @@ def test_promoted_delay_topics_stay_done_while_the_source_forwards(pair):
     assert said(pair, "run --exit apart-later apart-due").count("the last records were not compared") == 2
     pair.write("apart-due", "of a producer")
     assert "apart-due is left out" in pair.refusal("run --exit apart-later apart-due")
-
-
-def test_a_target_below_feature_level_11_gets_no_origins(pair, make_cluster):
-    target = make_cluster(tls=False, offsets_topic_partitions=1)
-    older = Pair(pair.source, unpack(target, RELEASED / "676a48f.tar.xz").start())
-    wait_for(lambda: not first_error(older.ours.ask_port(target.controller().kafka_port, "update_features", 1, feature_updates=[
-        {"feature": FEATURE, "max_version_level": 10}])), "the upgrade")
-    wait_for_level(target, 10)
-    pair.source.create_topic("unmarked")
-    pair.write("unmarked", "a", "b")
-    for offset in (2, 1):
-        commit(pair.theirs, "unmarked", "unmarked", offset)
-        older.catch_up("unmarked")
-        assert committed(older.ours, "unmarked", "unmarked", with_mirror_marks=True) == (offset, -1, "")
-    older.shell("flotilla mirror promote --force")
-    assert "needs no mirror" in said(older, "run --exit unmarked")
-    assert "needs flotilla.version 11" in older.shell.refusal("flotilla topic configure unmarked mirror.promoted.from=a")
 
 
 def test_promote_refuses_without_the_configs_of_groups(pair):

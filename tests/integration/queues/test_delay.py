@@ -7,14 +7,13 @@ import time
 import confluent_kafka
 import pytest
 
-from cluster import PATIENCE_SECONDS, Cluster, wait_for
+from cluster import BUILD, PATIENCE_SECONDS, Cluster, wait_for
 from conftest import show_logs
 from disk import Disk, preloading
+from levels import released_broker, use_program
 from messages import batch
 from operating import create_on, fitness
-from release_build import RELEASED
 from share_consumer import REJECT, Queue
-from upgrades.test_released import unpack
 from transactional import Brokers, Producer, first_error, succeed
 
 MESSAGE_TOO_LARGE, POLICY_VIOLATION, INVALID_RECORD = 10, 44, 87
@@ -384,7 +383,7 @@ def test_a_full_broker_drains_a_chain_and_stays_bounded(make_cluster):
 
 
 def test_a_round_from_before_the_upgrade_is_repeated_as_it_was_announced(make_cluster):
-    cluster = unpack(make_cluster(tls=False), RELEASED / "format4-delay.tar.xz")
+    cluster = use_program(make_cluster(tls=False, founding_level=11), released_broker())  # its rounds do not spread
     disk = Disk(cluster.brokers[3])
     create_on(cluster.start(), "old", [3], 4)
     disk.obey("room 0")  # until the restart
@@ -392,9 +391,8 @@ def test_a_round_from_before_the_upgrade_is_repeated_as_it_was_announced(make_cl
     make(cluster, "old.later", "delay.target=old")
     assert not any(send(cluster, "old.later", [{"headers": {"deliver-at": "1"}}] * 8, **{"linger.ms": 1000}))
     wait_for(lambda: Brokers.of(cluster).end_offset("old.later") == 9, "the announcement")
-    wait_for(lambda: cluster.tool("cluster", "upgrade", check=False).returncode == 0, "the upgrade")
     assert Brokers.of(cluster).end_offset("old", 1) == 0
-    cluster.kill_and_restart()
+    use_program(cluster, BUILD / "flotillad").kill_and_restart()
     assert {(message.partition(), message.headers()[0][0]) for message in read(cluster, "old", 8, 4)} == {(1, "deliver-at")}
 
 

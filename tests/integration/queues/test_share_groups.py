@@ -5,7 +5,7 @@ import pytest
 
 from cluster import Cluster, wait_for
 from conftest import show_logs
-from levels import upgrade
+from levels import start_with_features_off, upgrade
 from messages import Client
 from share_consumer import ACCEPT, RELEASE, Queue, create_topic
 from transactional import GROUP, RETRIABLE, Brokers, first_error, succeed
@@ -212,13 +212,11 @@ def test_redrive_passes_a_letter_only_when_its_job_is_deleted(cluster, make_queu
 
 
 def test_share_groups_wait_for_the_upgrade_and_outlast_a_crash(make_cluster):
-    cluster = make_cluster(founding_level=3, **KEYS).start()
+    cluster = start_with_features_off(make_cluster(**KEYS))
     brokers = Brokers.of(cluster)
     for name, version in (("share_group_heartbeat", 1), ("alter_share_group_offsets", 0), ("delete_share_group_offsets", 0)):
         answer = brokers.ask_port(brokers.ports[0], name, version, group_id="jobs")
         assert answer["error_code"] == UNSUPPORTED_VERSION and "cluster upgrade" in answer["error_message"]
-    assert first_error(brokers.ask_port(brokers.ports[0], "incremental_alter_configs", 1, resources=[
-        {"resource_type": 32, "resource_name": "jobs", "configs": [{"name": "share.retry.backoff.ms", "value": "1"}]}])) == INVALID_CONFIG
     upgrade(cluster)
 
     queue = Queue(brokers, "jobs", partitions=3)

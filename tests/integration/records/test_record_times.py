@@ -5,9 +5,8 @@ import time
 import pytest
 
 from cluster import BUILD, Cluster, wait_for
-from levels import upgrade
+from levels import released_broker, upgrade
 from messages import Client, batch, batches, crc32c
-from release_build import BEFORE, broker_of
 from share_consumer import create_topic
 from archiving.test_remote_reads import EARLIEST, MAX_TIMESTAMP, Topic
 from transactional import Brokers, first_error, succeed
@@ -139,7 +138,7 @@ def test_no_batch_is_appended_unread(cluster):
 def test_false_headers_of_an_earlier_release_neither_expire_records_nor_hide_them(make_cluster, tmp_path, is_tiered):
     cluster = make_cluster(archive_url=f"file://{tmp_path}/archive", **CONFIG)
     broker, first_ms = cluster.brokers[1], now_ms() + HOUR_MS // 4
-    broker.program = broker_of(BEFORE)
+    broker.program = released_broker()
     cluster.start()
     configs = {"retention.ms": "-1", **({"remote.storage.enable": "true"} if is_tiered else {})}
     topics = [Topic(cluster, claim, configs) for claim in CLAIMS]

@@ -6,8 +6,8 @@ import time
 import pytest
 
 from cluster import wait_for
-from levels import NEWEST, wait_for_level
 from messages import Client
+from peers import greet
 
 
 def test_every_type_of_request_has_its_row(shared_cluster):
@@ -45,18 +45,15 @@ def test_a_broker_without_tls_is_told_apart_from_a_stranger(make_cluster):
 def greet_as(client, broker):
     """Opens the connection with the identity that the broker tells in its own PeerHello responses."""
     with Client(broker.peer_port) as stranger:
-        told = stranger.ask("peer_hello", 0, cluster_id=(broker.directory / "meta").read_bytes()[8:24], broker_id=9, shard_count=1)
+        told, _ = greet(stranger, cluster_id=(broker.directory / "meta").read_bytes()[8:24], broker_id=9)
     identity = {key: value for key, value in told.items() if key not in ("error_code", "message")}
-    client.client_id = b"profile"
-    client.post("peer_hello", 0, peer_host=broker.host, peer_port=broker.peer_port, **identity)
-    assert client.read_frame()[4:6] == bytes(2), "the error code"
+    answer, _ = greet(client, peer_host=broker.host, peer_port=broker.peer_port, **identity)
+    assert answer["error_code"] == 0
 
 
-@pytest.mark.parametrize("level", [1, NEWEST])
 @pytest.mark.parametrize("group_id", [1, 1001])
-def test_a_late_readmit_replica_removes_no_voter(make_cluster, group_id, level):
-    cluster = make_cluster(tls=False, founding_level=level).start()
-    wait_for_level(cluster, level)
+def test_a_late_readmit_replica_removes_no_voter(make_cluster, group_id):
+    cluster = make_cluster(tls=False).start()
     cluster.create_topic("t")
     wait_for(lambda: cluster.replicas_agree("t"), "all replicas")
     leader = cluster.controller() if group_id == 1 else cluster.leader_of("t")
@@ -65,6 +62,6 @@ def test_a_late_readmit_replica_removes_no_voter(make_cluster, group_id, level):
     with Client(leader.peer_port) as client:
         greet_as(client, follower)
         client.post("readmit_replica", 0, raft_group_id=group_id, may_vote=False)
-        assert client.ask("peer_ping", 0)["disk_answers"]
+        assert client.ask("peer_ping", 5)["disk_answers"]
     time.sleep(1)  # the leader's chance to act on it
     assert "is removed from group" not in leader.log()[logged_before:]

@@ -232,12 +232,3 @@ def test_validation_takes_the_companions_of_live_versions_only(cluster, registry
         assert cluster.tool("produce", "t", "--schema", number, "-v", "{}", check=False).returncode == status
     assert registry.code("DELETE", "/subjects/t-value/versions/2") == 40402
     assert registry.get("/subjects") == ["t-value", "t-value~indexes~1"]
-
-
-def test_below_level_12_all_clients_get_the_text_that_older_brokers_store(make_cluster):
-    registry = Registry(make_cluster(size=1, tls=False, registry=True, founding_level=11).start().brokers[1])
-    number = registry.register("s", **body(WITH_MAP))
-    assert registry.get(f"/schemas/ids/{number}")["schema"] == FORMER
-    for headers, sent, _ in serializers(descriptor_of(registry, number), ""):
-        assert id_for(registry, headers, "s/versions", sent) == latest_for(registry, headers, "s") == number
-    assert registry.get("/subjects") == ["s"]

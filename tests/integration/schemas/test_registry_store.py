@@ -7,7 +7,6 @@ import threading
 
 import pytest
 from cluster import PATIENCE_SECONDS, wait_for
-from levels import upgrade
 
 
 def start(cluster, without=()):
@@ -113,11 +112,9 @@ def test_brokers_without_the_listener_hold_the_registry(make_cluster):
 
 
 def test_the_topic_of_a_client_stays_ordinary_and_that_of_the_registry_does_not(make_cluster):
-    cluster = start(make_cluster(size=1, tls=False, founding_level=5))
+    cluster = start(make_cluster(size=1, tls=False))
     broker = cluster.brokers[1]
-    assert "flotilla cluster upgrade" in ask(broker, "GET", "/subjects")["message"]
     cluster.create_topic("_schemas", partitions=2)
-    upgrade(cluster)
     cluster.tool("produce", "_schemas", stdin="theirs\n")
     cluster.kill_and_restart()
     refusal = register(broker, "a")

@@ -431,28 +431,6 @@ def test_half_connected_brokers_hear_each_others_generations(make_cluster):
 
 
 @pytest.mark.slow
-def test_a_broker_below_level_15_tells_its_generation_after_a_restart_without_a_controller(make_cluster):
-    cluster = make_cluster(founding_level=14, **KEYS).start()
-    add_witness(cluster)
-    first, second, third, witness = cluster.brokers.values()
-    wait_for(lambda: own_generation(witness, first) > 0, "a generation of the witness")
-    witness.kill()
-    older = cluster.directory / "older"
-    copy_while_running(first, older)
-    copied = own_generation(first, witness)
-    wait_for(lambda: own_generation(first, witness) > copied + 1, "two later generations")
-    for broker in (first, second, third):
-        broker.kill()
-    first.start()
-    witness.start()
-    wait_for(lambda: heard_generation(witness, first) > copied, "a later generation on the witness")
-    first.kill()
-    copy(older, first.directory)
-    first.start()
-    assert_refused(first)
-
-
-@pytest.mark.slow
 def test_a_broker_with_a_full_disk_raises_its_generation(make_cluster):
     cluster = make_cluster(**KEYS)
     full = cluster.brokers[2]

@@ -74,12 +74,12 @@ def test_a_broker_whose_disk_fails_gives_up(make_faulty_cluster, fault, victim):
     wait_for(lambda: cluster.replicas_agree("load"), "replicas agree")
 
 
-@pytest.mark.parametrize("level, part, config", [(1, ".log", None), (2, "/wal/", None),
-                                                 (2, ".log", "segment.bytes=40000"),
-                                                 (2, ".state", "segment.bytes=40000")])
-def test_a_failed_sync_is_not_tried_again(make_faulty_cluster, level, part, config):
+@pytest.mark.parametrize("part, config, keys", [(".log", None, {"wal_threshold_bytes": 1}), ("/wal/", None, {}),
+                                                (".log", "segment.bytes=40000", {}),
+                                                (".state", "segment.bytes=40000", {})])
+def test_a_failed_sync_is_not_tried_again(make_faulty_cluster, part, config, keys):
     """The broker has the only replica, so a message acknowledged after the failed sync would be lost."""
-    cluster = make_faulty_cluster(size=1, tls=False, founding_level=level)
+    cluster = make_faulty_cluster(size=1, tls=False, **keys)
     broker = cluster.brokers[1]
     cluster.create_topic("load", config=config)
     with Load(cluster, "load") as load:
@@ -614,10 +614,10 @@ def test_damage_of_the_only_replica_is_reported_and_nothing_is_moved(make_cluste
     assert not put_aside(directory)
 
 
-@pytest.mark.parametrize("level", [1, 2])
-def test_a_torn_tail_is_cut_and_filled_again(make_cluster, level):
-    """At level 2 the write-ahead stream may still hold the tail."""
-    cluster = make_cluster(founding_level=level).start()
+@pytest.mark.parametrize("keys", [{"wal_threshold_bytes": 1}, {}], ids=["direct", "written ahead"])
+def test_a_torn_tail_is_cut_and_filled_again(make_cluster, keys):
+    """The write-ahead stream may still hold the tail."""
+    cluster = make_cluster(**keys).start()
     load, broker, directory = follower_that_is_down(cluster, "load", kill)
     path = segments(directory)[-1]
     size = path.stat().st_size

@@ -24,11 +24,11 @@ def write_to_each(cluster, partitions, mark):
     return values
 
 
-@pytest.mark.parametrize("level", [1, 2])
-def test_partitions_share_few_descriptors(make_cluster, level):
+@pytest.mark.parametrize("keys", [{"wal_threshold_bytes": 1}, {}], ids=["direct", "written ahead"])
+def test_partitions_share_few_descriptors(make_cluster, keys):
     """Each round of writes begins new segments, and after a restart every read comes from a file."""
     partitions = 600
-    cluster = make_cluster(size=1, place=limited(DESCRIPTORS), founding_level=level).start()
+    cluster = make_cluster(size=1, place=limited(DESCRIPTORS), **keys).start()
     broker = cluster.brokers[1]
     cluster.create_topic("many", partitions=partitions, config="segment.ms=1")
     values = write_to_each(cluster, partitions, "a") + write_to_each(cluster, partitions, "b")

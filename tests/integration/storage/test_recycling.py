@@ -8,7 +8,6 @@ import pytest
 import recycling
 from cluster import wait_for
 from disk import Disk
-from levels import upgrade
 from messages import Client
 
 pytestmark = pytest.mark.real_disk
@@ -73,13 +72,8 @@ def test_old_records_leave_the_disk(start, cause):
     assert recycling.checked_end(cluster.start() if cause == "stop" else cluster) == end
 
 
-@pytest.mark.parametrize("config", [{"founding_level": 12}, {"segment_recycle_ms": 0}], ids=["level", "off"])
-def test_nothing_is_recycled_below_level_13_or_when_switched_off(start, config):
-    cluster, broker, _ = start(**config)
-    end = recycling.append_until(cluster, 0, lambda end: end == 80)
+def test_nothing_is_recycled_when_switched_off(start):
+    cluster, broker, _ = start(segment_recycle_ms=0)
+    recycling.append_until(cluster, 0, lambda end: end == 80)
     assert broker.metric(recycling.METRIC) == 0
     assert not holds_old_bytes(broker)
-    if "founding_level" in config:
-        upgrade(cluster)
-        recycling.append_until_recycled(cluster, end)
-        assert broker.metric(recycling.METRIC) > 0

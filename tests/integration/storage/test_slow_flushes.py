@@ -55,14 +55,14 @@ def test_a_clean_stop_waits_for_few_of_the_slowest_flushes(make_cluster):
     assert cluster.tool("topic", "describe", "large").returncode == 0
 
 
-@pytest.mark.parametrize("level, sync_ms", [(1, 4000), (2, 15000)])
+@pytest.mark.parametrize("keys, sync_ms", [({"wal_threshold_bytes": 1}, 4000), ({}, 15000)], ids=["direct", "written ahead"])
 @pytest.mark.alone
-def test_a_stop_ends_in_time_though_a_flush_goes_on(make_cluster, level, sync_ms):
+def test_a_stop_ends_in_time_though_a_flush_goes_on(make_cluster, keys, sync_ms):
     """Acknowledged messages must survive. Messages of the unfinished flush may."""
-    cluster, broker, disk = start(make_cluster, founding_level=level)
+    cluster, broker, disk = start(make_cluster, **keys)
     segments = list(broker.directory.glob("groups/*/*.log"))
     sizes = [segment.stat().st_size for segment in segments]
-    disk.obey(f"delay sync {sync_ms}")  # level 1 syncs 300 files, 16 at a time; level 2 syncs one
+    disk.obey(f"delay sync {sync_ms}")  # a direct flush syncs 300 files, 16 at a time; the other one syncs one
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "linger.ms": 200})
     for partition in range(PARTITIONS):
         producer.produce("many", b"late", partition=partition)

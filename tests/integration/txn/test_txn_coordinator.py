@@ -5,7 +5,8 @@ import os
 import signal
 
 import pytest
-from cluster import Cluster, wait_for
+from cluster import BUILD, Cluster, wait_for
+from levels import released_broker, upgrade, use_program
 from messages import Client, batch
 from transactional import (
     INVALID_PRODUCER_EPOCH,
@@ -261,7 +262,8 @@ def test_ids_are_limited_and_expire(make_cluster):
 
 
 def test_an_older_topic_of_the_name_serves_after_the_upgrade(make_cluster):
-    cluster = make_cluster(size=1, founding_level=1, **SMALL).start()
+    cluster = make_cluster(size=1, founding_level=1, **SMALL)
+    use_program(cluster, released_broker()).start()  # at level 1, the topic has no coordinator
     brokers, broker = Brokers.of(cluster), cluster.brokers[1]
     cluster.create_topic(STATE, 1)
 
@@ -278,13 +280,10 @@ def test_an_older_topic_of_the_name_serves_after_the_upgrade(make_cluster):
         cluster.start()
 
     assert [write("x" * 600000), write("x" * 600000)] == [0, 0]  # a stop writes a snapshot from 1 MiB on
-    found = Client(broker.kafka_port).ask("find_coordinator", 3, key_type=TRANSACTION, key="early")
-    assert found["error_code"] == UNSUPPORTED_VERSION and "flotilla cluster upgrade" in found["error_message"]
-    # Another broker may have named this one before the upgrade has reached it.
-    assert first_error(Client(broker.kafka_port).ask("init_producer_id", 4, transactional_id="early")) == NOT_COORDINATOR
     restart_from_a_snapshot()
     assert [write("x" * 600000), write("x" * 600000)] == [0, 0]
-    cluster.tool("cluster", "upgrade")
+    use_program(cluster, BUILD / "flotillad").kill_and_restart()
+    upgrade(cluster)
     cluster.create_topic("orders")
     assert write("refused") == INVALID_TOPIC
     producer = Producer(brokers, "late", 2).init()

@@ -15,7 +15,7 @@ import stored_queues
 import stored_schemas
 import stored_transactions
 from cluster import wait_for
-from levels import NEWEST, format_of, upgrade, wait_for_level
+from levels import FLOOR, NEWEST, format_of, upgrade, wait_for_level
 from messages import Client
 from release_build import RELEASED
 from stored_content import read
@@ -45,7 +45,7 @@ def test_every_kind_of_content_is_there(make_cluster, path):
     stored_format = format_of(cluster.brokers[1])
     assert path.name.startswith(f"format{stored_format}-")
     stored_content.check(cluster.start())
-    wait_for_level(cluster, stored_format)
+    wait_for_level(cluster, max(stored_format, FLOOR))
     upgrade(cluster)
     cluster.tool("produce", "anew", "--partition", 0, stdin="after the upgrade\n")
     stored_content.check(cluster.kill_and_restart())
@@ -96,8 +96,7 @@ def test_stored_mirror_topics_and_tiered_topics_go_on(make_cluster, name):
     unpack(cluster, RELEASED / f"{name}.tar.xz").start()
     for layer in stored_transactions.LAYERS:
         stored_archive.check(cluster, layer)
-    upgrade(cluster)
-    assert "already" in cluster.tool("archive", "claim").stdout
+    wait_for(lambda: "already" in cluster.tool("archive", "claim", check=False).stdout, "the claim")
     assert "damaged" not in cluster.all_logs()
 
 
@@ -130,7 +129,6 @@ def test_stored_schemas_keep_their_ids_and_a_topic_still_demands_them(make_clust
     stored_schemas.check(cluster, "in-snapshots", 1)
     stored_schemas.check(cluster, "in-logs", 1 + stored_schemas.IDS_OF_A_LAYER)
     stored_schemas.check_next_id(cluster, layers=2)
-    upgrade(cluster)
     next_id = stored_schemas.fill_extended(cluster, "upgraded", 1)
     stored_schemas.check(cluster.kill_and_restart(), "in-snapshots", 1)
     stored_schemas.check_extended(cluster, "upgraded")

@@ -1,44 +1,32 @@
-"""Tests feature levels, and clusters that mix this build with earlier releases."""
+"""Tests feature levels, and clusters that mix this build with the release before."""
 import json
+import select
 import socket
 import struct
 import subprocess
 
 import pytest
 
-import release_build
 import stored_content
 from cluster import BUILD, PATIENCE_SECONDS, wait_for
 from disk import Disk
-from levels import FEATURE, NEWEST, format_of, level_of, upgrade, wait_for_level
+from levels import FEATURE, FLOOR, NEWEST, format_of, level_of, released_broker, upgrade, use_program, wait_for_level
 from load import Load, check
 from loop import BROKER_KEYS, Loop
 from messages import Client, crc32c, schema, section, write_struct
+from peers import greet as greet_broker
 from protocol import frame
 from registry_api import Registry, record
+from release_build import RELEASED
 from share_consumer import SteadyWorker
 from transactional import Brokers
+from upgrades.test_released import unpack
 
 NEW = BUILD / "flotillad"
 UNSUPPORTED_VERSION, INVALID_REQUEST, INVALID_UPDATE_VERSION = 35, 42, 95
 RAFT_FRAME, FIND_FOUNDERS, PEER_PING = 1001, 1009, 1015
+JOINED = 2  # the field Founding of a profile
 GAVE_UP = 3  # exit status
-
-
-def broker_of(commit):
-    if not (release_build.ROOT / ".git").exists():
-        pytest.skip("a source archive has no earlier release")
-    return release_build.broker_of(commit)
-
-
-@pytest.fixture(params=[release_build.WITHOUT_QUEUES, release_build.BEFORE], ids=lambda commit: commit[:7])
-def before(request):
-    return broker_of(request.param)
-
-
-@pytest.fixture
-def old():
-    return broker_of(release_build.WITHOUT_LEVELS)
 
 
 def run_with(cluster, *programs):
@@ -73,18 +61,16 @@ def files_of(broker):
     return {path: path.read_bytes() for path in broker.directory.rglob("*") if path.is_file()}
 
 
-def test_mixed_builds_share_a_registry(make_cluster):
-    released = broker_of(release_build.BEFORE)
-    cluster = run_with(make_cluster(tls=False, registry=True), released, NEW, NEW)
+@pytest.mark.parametrize("level", [6, FLOOR])
+def test_mixed_builds_share_a_registry(make_cluster, level):
+    released = released_broker()
+    cluster = use_program(make_cluster(tls=False, registry=True, founding_level=level), released).start()
+    replace(cluster.brokers[2], NEW)
     apis = [Registry(broker) for broker in cluster.brokers.values()]
     for number, api in enumerate(apis, 1):
         assert api.register(f"s{number}", record(text=("string", str(number) * 600_000))) == number  # a stop then writes a snapshot
-    assert apis[1].code("PUT", "/import", {"maxId": 9}) == 42205
-    assert apis[1].code("PUT", "/config", {"normalize": True}) == 42203
-    assert apis[1].code("POST", "/subjects/m/versions", {"schema": '"int"', "metadata": {"sensitive": ["a"]}}) == 42201
-    replace(cluster.brokers[1], NEW, kills=False)
-    for number in (2, 3):
-        replace(cluster.brokers[number], released, kills=False)
+    for number, program in ((1, NEW), (3, NEW), (2, released), (3, released)):
+        replace(cluster.brokers[number], program, kills=False)
         assert [api.get("/subjects") for api in apis] == [["s1", "s2", "s3"]] * 3
     assert_no_misreading(cluster)
 
@@ -102,27 +88,28 @@ def roll(cluster, loads, program):
             load.wait_for_progress(50)
 
 
-def assert_no_misreading(cluster, expected=""):
+def assert_no_misreading(cluster):
     """A repair from other replicas, or a repeated request, would hide that one build misread the other."""
     for words in ("damaged", "is not served", "unknown request type", "invalid Raft frame", "did not prove"):
-        assert words not in cluster.all_logs().replace(expected, "")
+        assert words not in cluster.all_logs()
 
 
 @pytest.mark.slow
-def test_a_cluster_under_load_goes_forth_and_back_and_then_up_for_good(make_cluster, before):
-    cluster = run_with(make_cluster(**{**stored_content.CONFIG, **stored_content.USERS, "tls": True}),
-                       before, before, before)
+@pytest.mark.parametrize("level", [1, 6, FLOOR])
+def test_a_cluster_under_load_goes_forth_and_back_and_then_up_for_good(make_cluster, level):
+    before = released_broker()
+    cluster = make_cluster(**{**stored_content.CONFIG, **stored_content.USERS, "tls": True}, founding_level=level)
+    wait_for_level(use_program(cluster, before).start(), level)
     cluster.create_topic("load", partitions=2)
-    level_before = level_of(cluster.controller())
-    assert level_before < NEWEST
     loads = [Load(cluster, "load", 0), Load(cluster, "load", 1, digits=1000)]
     roll(cluster, loads, NEW)
     stored_content.fill(cluster)
     wait_for(lambda: "nothing was changed" in cluster.tool("cluster", "upgrade", "--dry-run", check=False).stdout,
              "a trial run that succeeds")
-    wait_for_level(cluster, level_before)
+    wait_for_level(cluster, FLOOR)
 
     roll(cluster, loads, before)
+    wait_for_level(cluster, FLOOR)  # the release before shows the recorded level
     stored_content.check(cluster)
 
     for broker in cluster.brokers.values():
@@ -140,93 +127,64 @@ def test_a_cluster_under_load_goes_forth_and_back_and_then_up_for_good(make_clus
 
 
 @pytest.mark.slow
-def test_transactional_clients_wait_for_the_upgrade_and_then_copy_exactly_once(make_cluster, old):
-    cluster = run_with(make_cluster(tls=False, offsets_topic_partitions=1, **BROKER_KEYS), old, old, old)
-    cluster.create_topic("load")
-    load, loop = Load(cluster, "load", 0), Loop(cluster, copiers=1)
+def test_transactional_clients_copy_exactly_once_through_an_upgrade(make_cluster):
+    cluster = make_cluster(tls=False, offsets_topic_partitions=1, founding_transaction_version=0, **BROKER_KEYS)
+    use_program(cluster, released_broker()).start()
+    loop = Loop(cluster, copiers=1)
     raw = loop.feeders[1]
-
-    def replace_all(program, **keys):
-        for broker in cluster.brokers.values():
-            broker.extra = keys
-            replace(broker, program, kills=broker.number == 2)
-        load.wait_for_progress(50)
-
-    replace_all(NEW)
-    refusals = raw.count("error")
-    wait_for(lambda: raw.count("error") > refusals, "a refused transactional client")
-    replace_all(old)
-    replace_all(NEW, transaction_topic_partitions=3)
-    assert not any(loop.commits()) and not cluster.groups("__transaction_state")
-
-    upgrade(cluster, "--feature", FEATURE)
+    for broker in cluster.brokers.values():
+        loop.wait_for_progress()
+        replace(broker, NEW, kills=broker.number == 2)
     loop.wait_for_progress()
     assert raw.count("speaks") == 0
     upgrade(cluster)
     wait_for(lambda: raw.count("speaks"), "the change to transactions v2")
-    for broker in cluster.brokers.values():
-        replace(broker, NEW, kills=broker.number == 2)
-        loop.wait_for_progress()
-    load.stop()
+    replace(cluster.controller(), NEW)
+    loop.wait_for_progress()
     assert loop.finish(fences=True)[1] == []
-    check(cluster, load)
     assert_no_misreading(cluster)
 
 
 @pytest.mark.slow
-def test_queues_wait_for_the_upgrade_and_then_lose_no_job(make_cluster):
-    before = broker_of(release_build.WITHOUT_QUEUES)
-    cluster = run_with(make_cluster(tls=False, offsets_topic_partitions=1), before, before, before)
-    cluster.create_topic("jobs")
-    direct, worker = Load(cluster, "jobs"), SteadyWorker(cluster, "jobs")
-    delay_topic = ("topic", "create", "jobs.later", "--config", "delay.target=jobs", "--config", "delay.ms=300")
-    for broker in cluster.brokers.values():
-        assert "delay.target" in cluster.tool(*delay_topic, check=False).stderr
-        broker.extra["share_topic_partitions"] = 1
-        replace(broker, NEW, kills=broker.number == 2)
-    wait_for(lambda: worker.errors[UNSUPPORTED_VERSION], "a refused worker")
-    for command in (delay_topic, ("consume", "jobs", "--share", "jobs"), ("queue", "configure", "jobs", "share.retry.backoff.ms=1")):
-        wait_for(lambda command=command: "cluster upgrade" in cluster.tool(*command, check=False).stderr, f"advice from {command}")
-    assert not worker.taken and not cluster.groups("__share_group_state")
-
-    upgrade(cluster)
-    wait_for(lambda: worker.accepted, "an accepted job")
-    first = min(worker.accepted.copy())  # the queue began at the topic's end
-    cluster.tool("queue", "configure", "jobs", "share.delivery.count.limit=10")
-    cluster.tool(*delay_topic)
-    delayed = Load(cluster, "jobs.later", digits=12)
-    for broker in cluster.brokers.values():
-        count = len(worker.accepted)
-        replace(broker, NEW, kills=broker.number != 2)
-        delayed.wait_for_progress(50)
-        wait_for(lambda count=count: len(worker.accepted) > count + 50, "more accepted jobs")
+@pytest.mark.parametrize("level", [6, FLOOR])
+def test_queues_and_delay_topics_lose_no_job_among_mixed_builds(make_cluster, level):
+    before = released_broker()
+    cluster = make_cluster(tls=False, offsets_topic_partitions=1, share_topic_partitions=1, founding_level=level)
+    use_program(cluster, before).start().create_topic("jobs")
+    cluster.create_topic("jobs.later", config="delay.target=jobs,delay.ms=300")
+    cluster.tool("queue", "configure", "jobs", "share.delivery.count.limit=10", "share.auto.offset.reset=earliest")
+    direct, delayed, worker = Load(cluster, "jobs"), Load(cluster, "jobs.later", digits=12), SteadyWorker(cluster, "jobs")
+    for program in (NEW, before):
+        for broker in cluster.brokers.values():
+            count = len(worker.accepted)
+            replace(broker, program, kills=broker.number == 2)
+            delayed.wait_for_progress(50)
+            wait_for(lambda count=count: len(worker.accepted) > count + 50, "more accepted jobs")
     direct.stop()
     delayed.stop()
     assert not direct.failed and not delayed.failed
     brokers, total = Brokers.of(cluster), direct.count() + delayed.count()
-    wait_for(lambda: brokers.end_offset("jobs") >= total and worker.taken.issuperset(range(first, total)), "the last job")
+    wait_for(lambda: brokers.end_offset("jobs") >= total and worker.taken.issuperset(range(total)), "the last job")
     assert sorted(brokers.read("jobs")) == sorted(
         str(number).zfill(load.digits) for load in (direct, delayed) for _, number in load.acknowledged)
     assert not worker.came_again
-    assert_no_misreading(cluster, expected="unknown request type 78")  # the worker's ShareFetch at the old release
+    assert_no_misreading(cluster)
 
 
-def test_the_level_rises_only_with_all_brokers_and_then_shuts_out_a_build_without_levels(make_cluster, old):
-    cluster = make_cluster(tls=False)
+def test_the_level_rises_only_with_all_brokers_and_then_shuts_out_the_release_before(make_cluster):
+    old = released_broker()
+    cluster = run_with(make_cluster(tls=False, founding_level=FLOOR), NEW, NEW, old)
     first, second, third = cluster.brokers.values()
-    third.extra["election_ms"] = 30000  # so that a new build founds the cluster
-    run_with(cluster, NEW, NEW, old)
-    assert (level_of(first), format_of(first)) == (1, 1)
-    expect_refusal(cluster, first, "broker 3 ")
-    expect_refusal(cluster, third, "the broker that answered knows no feature levels")
+    wait_for_level(cluster, FLOOR)
 
     replace(third, NEW)
     wait_for(lambda: cluster.tool("cluster", "upgrade", "--dry-run", check=False).returncode == 0, "a trial run")
     third.kill()
     wait_for(lambda: cluster.live_count() == 2, "the end of broker 3 noticed")
     expect_refusal(cluster, first, "broker 3 is down or still starting")
+    third.extra["election_ms"] = 30000  # leaves any election to the others
     replace(third, old)
-    expect_refusal(cluster, second, f"broker 3 supports {FEATURE} only up to level 1")
+    expect_refusal(cluster, second, f"broker 3 supports {FEATURE} only up to level {FLOOR}")
     assert not status_advises_upgrade(cluster)
 
     replace(third, NEW)
@@ -236,7 +194,7 @@ def test_the_level_rises_only_with_all_brokers_and_then_shuts_out_a_build_withou
     third.program = old
     third.start()
     assert third.ended() != 0
-    third.wait_for_log("of an unknown format")
+    third.wait_for_log(f"has format {NEWEST}, and this build reads formats up to {FLOOR}")
     assert files_of(third) == before
 
     third.replace_disk()
@@ -246,21 +204,12 @@ def test_the_level_rises_only_with_all_brokers_and_then_shuts_out_a_build_withou
     wait_for_level(cluster, NEWEST)
 
 
-def test_a_controller_without_levels_is_named(make_cluster, old):
-    cluster = run_with(make_cluster(tls=False), old, old, old)
-    controller = cluster.controller()
-    other = cluster.brokers[controller.number % 3 + 1]
-    other.extra["election_ms"] = 30000  # leaves any election to the others
-    replace(other, NEW)
-    expect_refusal(cluster, other, "is the controller and knows no feature levels")
-
-
 # ---- This build alone ----
 
 def test_a_new_cluster_begins_at_the_newest_level(shared_cluster):
     wait_for_level(shared_cluster, NEWEST)
     assert "already" in shared_cluster.tool("cluster", "upgrade").stdout
-    assert "cannot go back" in shared_cluster.tool("cluster", "upgrade", "--level", 1, check=False).stderr
+    assert "cannot go back" in shared_cluster.tool("cluster", "upgrade", "--level", FLOOR, check=False).stderr
 
 
 def agree_on_founders(cluster):
@@ -278,29 +227,26 @@ def agree_on_founders(cluster):
         (cluster.brokers[number].directory / "meta").write_bytes(content + struct.pack(">I", crc32c(content)))
 
 
-@pytest.mark.parametrize("restarts", [False, True])
-def test_a_cluster_that_misses_a_founder_leaves_the_first_level_when_it_joins(make_cluster, restarts):
+def test_a_cluster_that_misses_a_founder_begins_at_the_newest_level(make_cluster):
     cluster = make_cluster(tls=False)
     first, second, third = cluster.brokers.values()
     agree_on_founders(cluster)
     first.start()
     second.start()
     cluster.wait_until_ready()
-    assert "begins at the lowest feature level, because broker 3 cannot be reached" in cluster.all_logs()
-    for broker in (first, second) if restarts else ():
-        broker.kill()
-        broker.start()
+    assert level_of(first) == NEWEST
     third.start()
     cluster.wait_until_ready()
     wait_for_level(cluster, NEWEST)
 
 
-def test_a_founded_cluster_keeps_the_first_level_and_advises_the_upgrade(make_cluster):
+def test_a_founded_cluster_keeps_its_level_and_advises_the_upgrade(make_cluster):
     cluster = make_cluster(tls=False, founding_level=1).start()
+    cluster.brokers[1].wait_for_log(f"founding_level counts as {FLOOR}")
     for broker in cluster.brokers.values():
         broker.extra["founding_level"] = 0
         replace(broker, NEW)
-    wait_for_level(cluster, 1)
+    wait_for_level(cluster, FLOOR)
     wait_for(lambda: status_advises_upgrade(cluster), "the advice to upgrade")
     upgrade(cluster)
     assert not status_advises_upgrade(cluster)
@@ -308,7 +254,7 @@ def test_a_founded_cluster_keeps_the_first_level_and_advises_the_upgrade(make_cl
 
 @pytest.mark.parametrize("restarts", [False, True])
 def test_a_full_disk_postpones_the_new_format(make_cluster, restarts):
-    cluster = make_cluster(size=1, tls=False, founding_level=1)
+    cluster = make_cluster(size=1, tls=False, founding_level=FLOOR)
     broker = cluster.brokers[1]
     disk = Disk(broker)
     cluster.start().create_topic("kept")
@@ -317,23 +263,21 @@ def test_a_full_disk_postpones_the_new_format(make_cluster, restarts):
     wait_for(lambda: broker.log_has("is nearly full"), "the full disk noticed")
     disk.obey("fail write ENOSPC 3 /meta")
     cluster.tool("cluster", "upgrade")
-    wait_for(lambda: broker.log_has("stays at format 1"), "the warning")
+    wait_for(lambda: broker.log_has(f"stays at format {FLOOR}"), "the warning")
     assert stored_content.read(cluster, "kept") == ["before"]
-    assert (level_of(broker), format_of(broker)) == (NEWEST, 1)
-    assert not (broker.directory / "wal").exists()
+    assert (level_of(broker), format_of(broker)) == (NEWEST, FLOOR)
     if restarts:
         replace(broker, NEW, kills=False)
     else:
         disk.obey("room -1")
     wait_for_level(cluster, NEWEST)
-    assert broker.log().count("stays at format 1") == 1
+    assert broker.log().count(f"stays at format {FLOOR}") == 1
     cluster.tool("produce", "kept", stdin="after\n")
-    wait_for((broker.directory / "wal").exists, "the write-ahead stream")
     assert stored_content.read(cluster, "kept") == ["before", "after"]
 
 
 def test_update_features_changes_all_or_nothing(make_cluster):
-    cluster = make_cluster(size=1, tls=False, founding_level=1).start()
+    cluster = make_cluster(size=1, tls=False, founding_level=FLOOR, founding_transaction_version=0).start()
     client = Client(cluster.brokers[1].kafka_port)
     good = {"feature": FEATURE, "max_version_level": NEWEST}
 
@@ -345,11 +289,11 @@ def test_update_features_changes_all_or_nothing(make_cluster):
     assert error(1, *[good] * 65) == INVALID_REQUEST
     assert error(1, good, validate_only=True) == 0
     assert json.loads(cluster.tool("cluster", "upgrade", "--output", "json").stdout) == {
-        "feature": FEATURE, "from": 1, "to": NEWEST, "dry_run": False,
-        "others": [{"feature": "group.version", "from": 0, "to": 1},
+        "feature": FEATURE, "from": FLOOR, "to": NEWEST, "dry_run": False,
+        "others": [{"feature": "group.version", "from": 1, "to": 1},
                    {"feature": "transaction.version", "from": 0, "to": 2},
-                   {"feature": "share.version", "from": 0, "to": 2},
-                   {"feature": "streams.version", "from": 0, "to": 1}]}
+                   {"feature": "share.version", "from": 2, "to": 2},
+                   {"feature": "streams.version", "from": 1, "to": 1}]}
     assert client.ask("update_features", 0, feature_updates=[good])["results"] == [
         {"feature": FEATURE, "error_code": 0, "error_message": None}]
     wait_for_level(cluster.kill_and_restart(), NEWEST)
@@ -372,6 +316,66 @@ def test_a_directory_of_a_later_format_is_refused_untouched(make_cluster):
         assert files_of(broker) == before
 
 
+# ---- A build before the release, played by the test ----
+
+@pytest.fixture
+def converted(make_cluster):
+    """A stored cluster of format 6, of which no broker runs yet."""
+    return unpack(make_cluster(**stored_content.CONFIG, **stored_content.USERS), RELEASED / "format6-registry.tar.xz")
+
+
+def greet_as_stranger(broker, client):
+    return greet_broker(client, cluster_id=(broker.directory / "meta").read_bytes()[8:24], broker_id=9)[1]
+
+
+def recorded_level(broker):
+    with Client(broker.peer_port) as client:
+        return {each["name"]: each["level"] for each in greet_as_stranger(broker, client)["features"]}[FEATURE]
+
+
+def test_a_converted_broker_tells_only_the_recorded_level(converted):
+    """An old build ends when another broker tells it a level that it does not support."""
+    first = converted.brokers[1]
+    first.start()
+    first.wait_for_log("listens")
+    assert format_of(first) == FLOOR and recorded_level(first) <= 6
+    for number in (2, 3):
+        converted.brokers[number].start()
+    wait_for(lambda: all(recorded_level(broker) == FLOOR for broker in converted.brokers.values() if broker.is_ready())
+             and first.is_ready(), "the floor in the controller log")
+
+
+def test_a_converted_broker_answers_no_ping_without_a_directory_id(converted):
+    """The caller would remember a generation that was meant for another one, and later refuse the broker for it."""
+    first = converted.brokers[1]
+    first.start()
+    first.wait_for_log("listens")
+    with Client(first.peer_port) as client:
+        served = {each["type"]: each["version_min"] for each in greet_as_stranger(first, client)["requests"]}
+        assert served[PEER_PING] == 0, "the release before demands that"
+        assert client.ask("peer_ping", 5)["disk_answers"]
+        with pytest.raises((ConnectionError, EOFError)):
+            client.ask("peer_ping", 4)
+
+
+def test_a_full_disk_converts_no_directory(converted):
+    first = converted.brokers[1]
+    meta = (first.directory / "meta").read_bytes()
+    Disk(first).obey_at_start("fail write ENOSPC -1 /meta")
+    first.start()
+    assert first.ended() != 0
+    first.wait_for_log("No space left on device")
+    assert (first.directory / "meta").read_bytes() == meta
+
+
+def test_a_broker_opens_no_link_to_a_build_below_the_floor(greet):
+    broker, answer = greet
+    versions = {RAFT_FRAME: 0, PEER_PING: 0, FIND_FOUNDERS: 0}
+    assert {answer(versions, level_max=FLOOR - 1) for _ in range(4)} == {None}
+    broker.wait_for_log("its build is too old for a rolling upgrade")
+    wait_for(lambda: answer(versions, level_max=FLOOR), "a link to a starting broker of the release before")
+
+
 # ---- A later build, played by the test ----
 
 def next_type(stream):
@@ -383,23 +387,28 @@ def next_type(stream):
 @pytest.fixture
 def greet(make_cluster):
     """Starts broker 1, and returns a function that answers its next hello as broker 2 with a given profile.  The
-    function returns the type of the request that follows."""
+    function returns the type of the request that follows.  Broker 1 knows no founders, so it keeps only the connection
+    on which it asks for them."""
     cluster = make_cluster(size=2, tls=False, shards=1)
     broker = cluster.brokers[1]
 
-    def answer(versions, feature=FEATURE, level=1, generation=-1, highest=9, meanwhile=lambda: None):
+    def answer(versions, feature=FEATURE, level=1, level_max=NEWEST + 1, generation=0, meanwhile=lambda: None):
+        wait_for(lambda: not broker.is_running() or select.select([listener], [], [], 0.1)[0], "a dial")
+        if not broker.is_running():
+            return None
         connection, _ = listener.accept()
         connection.settimeout(PATIENCE_SECONDS)
         hello = {"cluster_id": (broker.directory / "meta").read_bytes()[8:24], "broker_id": 2, "shard_count": 1}
-        profile = {"generation": generation, "features": [{"name": feature, "level_min": 1, "level_max": 9, "level": level}], "requests": [
-            {"type": kind, "version_min": lowest, "version_max": highest} for kind, lowest in versions.items()]}
+        profile = {"generation": generation, "features": [{"name": feature, "level_min": 1, "level_max": level_max, "level": level}],
+                   "founding": JOINED, "requests": [
+            {"type": kind, "version_min": lowest, "version_max": 9} for kind, lowest in versions.items()]}
         with connection, connection.makefile("rb") as stream:
             try:
                 next_type(stream)
                 meanwhile()
                 connection.sendall(frame(bytes(4) +
                                          write_struct(section(schema("peer_hello"), "response"), hello, 0, False) +
-                                         write_struct(section(schema("broker_profile"), "record"), profile, 1, True)))
+                                         write_struct(section(schema("broker_profile"), "record"), profile, 2, True)))
                 return next_type(stream)
             except ConnectionError:
                 return None
@@ -413,7 +422,7 @@ def greet(make_cluster):
 @pytest.mark.parametrize(("feature", "level"), [(FEATURE, NEWEST + 1), ("later.version", 1)])
 def test_a_broker_ends_when_the_cluster_is_beyond_its_build(greet, feature, level):
     broker, answer = greet
-    answer({RAFT_FRAME: 0, PEER_PING: 0}, feature, level)
+    wait_for(lambda: broker.log_has("does not support") or answer({RAFT_FRAME: 0, PEER_PING: 0}, feature, level), "the end")
     assert broker.ended() == GAVE_UP
     broker.wait_for_log(f"the cluster is at {feature} {level}, which this build does not support")
 
@@ -429,10 +438,9 @@ class OvertakenHellos:
         (self.broker, self.answer), self.peer = greet, peer
         self.generations = {"A": 1, "B": 1}
         cluster_id = (self.broker.directory / "meta").read_bytes()[8:24]
-        peer.ask("peer_hello", 0, cluster_id=cluster_id, broker_id=2, shard_count=1)
+        greet_broker(peer, cluster_id=cluster_id, broker_id=2)
         self.send(pings)
-        older_hellos = {PEER_PING, FIND_FOUNDERS}  # by the first request of their dial
-        wait_for(lambda: older_hellos.discard(self.answer(self.VERSIONS)) or not older_hellos, "the hellos before the pings")
+        wait_for(lambda: self.answer(self.VERSIONS) == FIND_FOUNDERS, "the hello before the pings")
 
     def send(self, pings):
         for letter in pings:
@@ -441,8 +449,7 @@ class OvertakenHellos:
             self.peer.ask("peer_ping", 5, generation=self.generations[letter], **other)
 
     def is_taken(self, generation, pings=""):
-        # Below version 5 of PeerPing a refusal has no last ping.
-        return self.answer(self.VERSIONS, highest=4, generation=generation, meanwhile=lambda: self.send(pings)) is not None
+        return self.answer(self.VERSIONS, generation=generation, meanwhile=lambda: self.send(pings)) == FIND_FOUNDERS
 
 
 @pytest.mark.parametrize("meanwhile", OvertakenHellos.PINGS)

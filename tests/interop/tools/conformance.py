@@ -243,7 +243,7 @@ class Checks:
         expect(found, said)
         said = self.tool("kafka-features", "upgrade", "--feature", f"flotilla.version={found[1]}")
         expect("was upgraded" in said, said)
-        said = self.tool("kafka-features", "downgrade", "--feature", "flotilla.version=1", check=False)
+        said = self.tool("kafka-features", "downgrade", "--feature", "flotilla.version=16", check=False)
         expect("cannot go back" in said, said)
 
     def cluster_id(self):

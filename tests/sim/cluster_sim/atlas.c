@@ -364,7 +364,7 @@ static void fault_unmounted(struct atlas *atlas)
         return;
     }
     bool inits =
-        draw(atlas, 3) != 0 && may_injure(atlas, host) && !atlas->sim->swarm.has[SWARM_LEVEL_1];
+        draw(atlas, 3) != 0 && may_injure(atlas, host) && !atlas->sim->swarm.has[SWARM_UPGRADE];
     missing_mount_begin(&atlas->mount, atlas->sim, host, inits, 3 * draw_span_ns(atlas));
     if (inits) {
         atlas->injured = host;

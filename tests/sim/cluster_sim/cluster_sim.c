@@ -5,8 +5,7 @@
  * Rules checked here:
  * - stuck: each phase ends within its bound of simulated time once no fault is left.  The failure
  *   names the missing step: topics, a write, a reader, replicas that agree, or the end of a broker.
- * - stray-stream: a clean end leaves nothing to replay, and feature level 1 has no write-ahead
- * stream.
+ * - stray-stream: a clean end leaves nothing to replay.
  * - unclean-end: a broker that is asked to end exits with status 0.
  */
 #include "cluster_sim/cluster_sim.h"
@@ -442,7 +441,7 @@ static void rage(struct cluster_sim *sim)
         pipeline_start(sim->pipeline);
         sim_upgrader_start(&sim->upgrader, add_client(sim), CLUSTER_FEATURES,
                            prng_below(&sim->prng, sim->swarm.safety_ms / 3));
-    } else if (sim->swarm.has[SWARM_LEVEL_1]) {
+    } else if (sim->swarm.has[SWARM_UPGRADE]) {
         sim_upgrader_start(&sim->upgrader, add_client(sim), 1,
                            prng_below(&sim->prng, 2ull * sim->swarm.safety_ms));
     }
@@ -674,11 +673,10 @@ static bool make_progress(struct cluster_sim *sim)
 static bool check_left_file(const char *path, uint64_t size_bytes, void *context)
 {
     struct cluster_sim *sim = context;
-    bool is_level_1 = sim->swarm.has[SWARM_LEVEL_1] && !sim->upgrader.has_asked;
     /* A creation that met a full disk leaves WAL generations of one empty block. */
     bool is_generation = strstr(path, "/wal/") != NULL && strstr(path, ".damaged-") == NULL &&
                          size_bytes > WAL_BLOCK_BYTES;
-    if (is_generation || (is_level_1 && strstr(path, WAL_STATE_SUFFIX) != NULL)) {
+    if (is_generation) {
         sim_world_fail(sim->world, "stray-stream: a broker has left %s", path);
     }
     return true;

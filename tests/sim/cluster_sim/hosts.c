@@ -5,6 +5,7 @@
 #include "cluster_sim/hosts.h"
 
 #include "broker/broker.h"
+#include "cluster/feature.h"
 #include "cluster_sim/cluster_sim.h"
 #include "cluster_sim/rest.h"
 #include "replica/group.h"
@@ -173,7 +174,7 @@ void hosts_make(struct cluster_sim *sim)
             config->segment_recycle_ms = 30000 / i;
         }
         config->auto_create_topics = false;
-        config->founding_level = sim->swarm.has[SWARM_LEVEL_1] ? 1 : 0;
+        config->founding_level = sim->swarm.has[SWARM_UPGRADE] ? CLUSTER_LEVEL_FLOOR : 0;
         if (swarm_has_pipeline(&sim->swarm)) {
             configure_pipeline(&sim->swarm.pipeline, config);
         }

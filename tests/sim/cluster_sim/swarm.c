@@ -191,7 +191,7 @@ static void draw_accidents(struct swarm *swarm, uint64_t seed)
 }
 
 /* Six of eight seeds have every feature and one draws each.  The eighth adds none, because they
- * exclude feature level 1 and most wrong clocks. */
+ * exclude an upgrade and most wrong clocks. */
 static void draw_features(struct swarm *swarm, uint64_t seed)
 {
     struct prng prng;
@@ -382,7 +382,7 @@ static void settle_queue(struct swarm *swarm)
     if (!swarm->has[SWARM_QUEUE]) {
         return;
     }
-    swarm->has[SWARM_LEVEL_1] = false;
+    swarm->has[SWARM_UPGRADE] = false;
     plan->lock_ms = between(&prng, 500, 3000);
     plan->attempts = between(&prng, 2, 5);
     plan->unfinished_max = chance(&prng, 30) ? between(&prng, 8, 20) : 200;
@@ -427,7 +427,7 @@ static void settle_producers(struct swarm *swarm)
 static void settle_delay(struct swarm *swarm)
 {
     if (swarm->has[SWARM_DELAY]) {
-        swarm->has[SWARM_LEVEL_1] = false;
+        swarm->has[SWARM_UPGRADE] = false;
         swarm->world.clock.wall_off_max_ms = 20;
         swarm->world.clock.wall_jump_mean_ns = 0;
     }
@@ -453,7 +453,7 @@ static void settle_tier(struct swarm *swarm)
     }
     struct prng prng;
     prng_init(&prng, swarm->seed ^ 0x74696572ull);
-    swarm->has[SWARM_LEVEL_1] = false;
+    swarm->has[SWARM_UPGRADE] = false;
     swarm->tier.memory_bytes = fit_memory_to_load(swarm, 16384u << between(&prng, 1, 6));
     swarm->tier.delete_delay_ms = between(&prng, 300, 1000);
     swarm->tier.empties_log = chance(&prng, 50);
@@ -511,13 +511,6 @@ static void settle_crossing(struct swarm *swarm)
         plan->begins_late = plan->begins_late && plan->source == QUEUE_FROM_CLERK;
         plan->key_count = plan->source == QUEUE_FROM_CLERK ? plan->key_count : 0;
     }
-}
-
-/* Mirror topics and the registry need the newest level. */
-static void settle_level(struct swarm *swarm)
-{
-    swarm->has[SWARM_LEVEL_1] =
-        swarm->has[SWARM_LEVEL_1] && !swarm->has[SWARM_MIRROR] && !swarm->has[SWARM_REGISTRY];
 }
 
 /* Makes a small world without other faults, and without a replica that could hide a loss. */
@@ -583,7 +576,6 @@ void swarm_draw(struct swarm *swarm, uint64_t seed, const char *names)
     settle_backup(swarm);
     settle_tier(swarm);
     settle_crossing(swarm);
-    settle_level(swarm);
     if (swarm->has[SWARM_SWEEP]) {
         settle_sweep(swarm);
     }

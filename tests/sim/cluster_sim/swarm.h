@@ -29,56 +29,56 @@
 
 /* Name as printed, and how many of a hundred worlds have the fault. */
 #define SWARM_FAULTS(X)                                                                            \
-    X(SWARM_KILL, "kill", 60)            /* kill -9 of one broker */                               \
-    X(SWARM_POWER, "power", 45)          /* power cut of one */                                    \
-    X(SWARM_BLACKOUT, "blackout", 25)    /* power cut of several or all at once */                 \
-    X(SWARM_CRASH_POINT, "point", 45)    /* a crash before or inside a file operation */           \
-    X(SWARM_PAUSE, "pause", 40)          /* SIGSTOP for a while */                                 \
-    X(SWARM_PARTITION, "partition", 50)  /* both ways, one broker or a half */                     \
-    X(SWARM_ONE_WAY, "oneway", 35)       /* one direction between two brokers */                   \
-    X(SWARM_CLIENT_CUT, "clientcut", 25) /* a client loses a broker */                             \
-    X(SWARM_RESET, "reset", 35)          /* connections between two hosts */                       \
-    X(SWARM_CLOG, "clog", 30)            /* a link stands still, then delivers everything */       \
-    X(SWARM_SLOW_DISK, "slowdisk", 30)   /* one disk is slow for a while */                        \
-    X(SWARM_FULL_DISK, "fulldisk", 15)   /* ENOSPC for a while */                                  \
-    X(SWARM_DISK_ERROR, "eio", 20)       /* a write or a read fails once */                        \
-    X(SWARM_WALL_JUMP, "jump", 25)       /* a wall clock jumps */                                  \
-    X(SWARM_RESTART, "restart", 35)      /* SIGTERM and start again */                             \
-    X(SWARM_WIPE, "wipe", 15)            /* a disk is lost */                                      \
-    X(SWARM_TOPIC_CHURN, "churn", 40)    /* topics come and go, some under the same name */        \
-    X(SWARM_SYNC_ERROR, "syncfails", 25) /* a sync fails once, and its pages count as clean */     \
-    X(SWARM_MOVE, "move", 50)            /* replicas and leaders are moved */                      \
-    X(SWARM_ROT, "rot", 30)              /* a bit of a closed segment flips */                     \
-    X(SWARM_SWAP, "swap", 20)            /* two brokers swap their data directories */             \
-    X(SWARM_COMPACT, "compact", 60)      /* topics are compacted */                                \
-    X(SWARM_CONFIGS, "configs", 40)      /* configs of topics change */                            \
-    X(SWARM_TRIM, "trim", 40)            /* records are deleted */                                 \
-    X(SWARM_JOIN, "join", 30)            /* brokers join the cluster and leave it */               \
-    X(SWARM_LOST_WRITE, "lost", 30)      /* a synced write never reaches the medium */             \
-    X(SWARM_STRAY_WRITE, "stray", 30)    /* a write reaches another place of its file */           \
-    X(SWARM_OLD_COPY, "oldcopy", 30)     /* a broker gets an old copy of its data directory */     \
-    X(SWARM_HASTE, "haste", 5)           /* short timers, and clients that never pause */          \
-    X(SWARM_TIMELESS, "timeless", 40)    /* records without a timestamp */                         \
-    X(SWARM_CLOCK_AHEAD, "ahead", 40)    /* a wall clock is weeks ahead for some seconds */        \
-    X(SWARM_KEEPER, "keeper", 60)        /* offsets are committed of topics that come and go */    \
-    X(SWARM_REPLACE, "replace", 20)      /* an operator replaces one disk after the other */       \
-    X(SWARM_CROWD, "crowd", 4)           /* hundreds of groups lose their leader on slow disks */  \
-    X(SWARM_LEVEL_1, "level1", 50)       /* founded at feature level 1; half are upgraded later */ \
-    X(SWARM_TRANSACTIONS, "txn", 40)     /* a pipeline with transactions */                        \
-    X(SWARM_GROUPS, "groups", 40)        /* a group with members of both protocols */              \
-    X(SWARM_AMBUSH, "ambush", 50)        /* faults aim at the requests of these two */             \
-    X(SWARM_ACCIDENT, "accident", 60)    /* files of a broker are lost or put back */              \
-    X(SWARM_OVERLOAD, "overload", 30)    /* flushes of seconds fill logs and waiting lines */      \
-    X(SWARM_EXPIRY, "expiry", 25)        /* producers are forgotten in compacted topics */         \
-    X(SWARM_REUSE, "reuse", 50)          /* txn: sequences are used again after an abort */        \
-    X(SWARM_ID_EXPIRY, "idexpiry", 35)   /* txn: transactional ids expire */                       \
-    X(SWARM_EPOCHS, "epochs", 35)        /* txn: producer ids run out of epochs */                 \
-    X(SWARM_TXN_CHURN, "txnchurn", 35)   /* txn: a topic is deleted inside transactions */         \
-    X(SWARM_DELAY, "delay", 50)          /* records pass a delay topic */                          \
-    X(SWARM_MIRROR, "mirror", 50)        /* mirror topics are filled and promoted */               \
-    X(SWARM_QUEUE, "queue", 40)          /* the pipeline has workers of a share group */           \
-    X(SWARM_TIER, "tier", 50)            /* old records move to a bucket */                        \
-    X(SWARM_REGISTRY, "registry", 50)    /* schemas are registered, read and deleted */            \
+    X(SWARM_KILL, "kill", 60)             /* kill -9 of one broker */                              \
+    X(SWARM_POWER, "power", 45)           /* power cut of one */                                   \
+    X(SWARM_BLACKOUT, "blackout", 25)     /* power cut of several or all at once */                \
+    X(SWARM_CRASH_POINT, "point", 45)     /* a crash before or inside a file operation */          \
+    X(SWARM_PAUSE, "pause", 40)           /* SIGSTOP for a while */                                \
+    X(SWARM_PARTITION, "partition", 50)   /* both ways, one broker or a half */                    \
+    X(SWARM_ONE_WAY, "oneway", 35)        /* one direction between two brokers */                  \
+    X(SWARM_CLIENT_CUT, "clientcut", 25)  /* a client loses a broker */                            \
+    X(SWARM_RESET, "reset", 35)           /* connections between two hosts */                      \
+    X(SWARM_CLOG, "clog", 30)             /* a link stands still, then delivers everything */      \
+    X(SWARM_SLOW_DISK, "slowdisk", 30)    /* one disk is slow for a while */                       \
+    X(SWARM_FULL_DISK, "fulldisk", 15)    /* ENOSPC for a while */                                 \
+    X(SWARM_DISK_ERROR, "eio", 20)        /* a write or a read fails once */                       \
+    X(SWARM_WALL_JUMP, "jump", 25)        /* a wall clock jumps */                                 \
+    X(SWARM_RESTART, "restart", 35)       /* SIGTERM and start again */                            \
+    X(SWARM_WIPE, "wipe", 15)             /* a disk is lost */                                     \
+    X(SWARM_TOPIC_CHURN, "churn", 40)     /* topics come and go, some under the same name */       \
+    X(SWARM_SYNC_ERROR, "syncfails", 25)  /* a sync fails once, and its pages count as clean */    \
+    X(SWARM_MOVE, "move", 50)             /* replicas and leaders are moved */                     \
+    X(SWARM_ROT, "rot", 30)               /* a bit of a closed segment flips */                    \
+    X(SWARM_SWAP, "swap", 20)             /* two brokers swap their data directories */            \
+    X(SWARM_COMPACT, "compact", 60)       /* topics are compacted */                               \
+    X(SWARM_CONFIGS, "configs", 40)       /* configs of topics change */                           \
+    X(SWARM_TRIM, "trim", 40)             /* records are deleted */                                \
+    X(SWARM_JOIN, "join", 30)             /* brokers join the cluster and leave it */              \
+    X(SWARM_LOST_WRITE, "lost", 30)       /* a synced write never reaches the medium */            \
+    X(SWARM_STRAY_WRITE, "stray", 30)     /* a write reaches another place of its file */          \
+    X(SWARM_OLD_COPY, "oldcopy", 30)      /* a broker gets an old copy of its data directory */    \
+    X(SWARM_HASTE, "haste", 5)            /* short timers, and clients that never pause */         \
+    X(SWARM_TIMELESS, "timeless", 40)     /* records without a timestamp */                        \
+    X(SWARM_CLOCK_AHEAD, "ahead", 40)     /* a wall clock is weeks ahead for some seconds */       \
+    X(SWARM_KEEPER, "keeper", 60)         /* offsets are committed of topics that come and go */   \
+    X(SWARM_REPLACE, "replace", 20)       /* an operator replaces one disk after the other */      \
+    X(SWARM_CROWD, "crowd", 4)            /* hundreds of groups lose their leader on slow disks */ \
+    X(SWARM_UPGRADE, "upgrade", 50)       /* founded at the lowest level; half are raised later */ \
+    X(SWARM_TRANSACTIONS, "txn", 40)      /* a pipeline with transactions */                       \
+    X(SWARM_GROUPS, "groups", 40)         /* a group with members of both protocols */             \
+    X(SWARM_AMBUSH, "ambush", 50)         /* faults aim at the requests of these two */            \
+    X(SWARM_ACCIDENT, "accident", 60)     /* files of a broker are lost or put back */             \
+    X(SWARM_OVERLOAD, "overload", 30)     /* flushes of seconds fill logs and waiting lines */     \
+    X(SWARM_EXPIRY, "expiry", 25)         /* producers are forgotten in compacted topics */        \
+    X(SWARM_REUSE, "reuse", 50)           /* txn: sequences are used again after an abort */       \
+    X(SWARM_ID_EXPIRY, "idexpiry", 35)    /* txn: transactional ids expire */                      \
+    X(SWARM_EPOCHS, "epochs", 35)         /* txn: producer ids run out of epochs */                \
+    X(SWARM_TXN_CHURN, "txnchurn", 35)    /* txn: a topic is deleted inside transactions */        \
+    X(SWARM_DELAY, "delay", 50)           /* records pass a delay topic */                         \
+    X(SWARM_MIRROR, "mirror", 50)         /* mirror topics are filled and promoted */              \
+    X(SWARM_QUEUE, "queue", 40)           /* the pipeline has workers of a share group */          \
+    X(SWARM_TIER, "tier", 50)             /* old records move to a bucket */                       \
+    X(SWARM_REGISTRY, "registry", 50)     /* schemas are registered, read and deleted */           \
     X(SWARM_VALIDATION, "validation", 40) /* topics demand schema ids */                           \
     X(SWARM_CROSS, "cross", 75)           /* the features share their topics */                    \
     X(SWARM_BACKUP, "backup", 0)          /* back-ups by a schedule; brings tier along */          \

@@ -53,7 +53,6 @@ static void ask(struct io_timer *timer)
     body.timeout_ms = REQUEST_MS / 2;
     body.feature_updates = &update;
     body.feature_updates_count = 1;
-    upgrader->has_asked = true;
     client_begin(client, CLIENT_UPDATE_FEATURES, &writer);
     update_features_request_encode(&body, client_version(client, CLIENT_UPDATE_FEATURES), &writer);
     client_send(client, client_any_broker(client), CLIENT_UPDATE_FEATURES, &writer, REQUEST_MS,

@@ -13,7 +13,6 @@ struct sim_upgrader {
     uint32_t feature; /* the next one to raise */
     uint32_t feature_count;
     uint64_t delay_ms;
-    bool has_asked;
     bool is_stopped;
 };
 

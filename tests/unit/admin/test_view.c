@@ -48,7 +48,8 @@ static int begin(void **state)
     world = (struct world){
         .now_ms = START_MS,
         .leaders = {1, 2},
-        .report_versions = {0, 1}, /* broker 1 runs the release before */
+        .report_versions = {SURVEY_BROKER_VERSION_MAX - 1,
+                            SURVEY_BROKER_VERSION_MAX}, /* two releases */
         .answers = {REPORT_GIVEN, REPORT_GIVEN},
         .report = {.disk_free_bytes = 50,
                    .disk_total_bytes = 100,
@@ -127,7 +128,7 @@ static void answer_lag(struct cluster_view *view, const struct lag_question *que
     struct measure_lag_response response;
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, body->data, body->length_bytes, &view->arena);
-    assert_true(measure_lag_request_decode(&request, 0, &cursor));
+    assert_true(measure_lag_request_decode(&request, MEASURE_LAG_VERSION_MAX, &cursor));
     assert_true(measure_lag_response_init_for(&response, &request, &view->arena));
     assert_int_equal(question->broker->report_state, REPORT_GIVEN);
     for (int32_t i = 0; i < request.places_count; i++) {
@@ -141,7 +142,7 @@ static void answer_lag(struct cluster_view *view, const struct lag_question *que
     }
     struct wire_writer writer;
     wire_writer_init(&writer, 64);
-    measure_lag_response_encode(&response, 0, &writer);
+    measure_lag_response_encode(&response, MEASURE_LAG_VERSION_MAX, &writer);
     view_take_lag(view, question, writer.buf);
     wire_writer_free(&writer);
     buf_release(body);
@@ -288,17 +289,15 @@ static void an_unknown_lag_is_not_zero(void **state)
     assert_null(strstr(page("/metrics", NULL), "lag_records{"));
 }
 
-static void a_follower_speaks_for_a_leader_of_an_older_release(void **state)
+static void a_follower_speaks_for_a_silent_leader(void **state)
 {
     (void)state;
-    world.answers[1] = REPORT_TOO_OLD;
+    world.answers[1] = REPORT_SILENT;
     world.positions[1].offset = 93;
     look_after(0);
     expect("/v1/groups", "'lag':7,'lag_seconds':7");
     expect("/v1/topics", "'records':200");
-    expect("/v1/health",
-           "'complete':false,'missing':[{'broker':2,'reason':'runs an older release'}]");
-    expect("/v1/health", "'status':'ok'");
+    expect("/v1/health", "'complete':false,'missing':[{'broker':2,'reason':'does not answer'}]");
 }
 
 static void a_disk_without_a_size_is_not_low(void **state)
@@ -479,8 +478,6 @@ static void a_backlog_is_whole_or_unknown(void **state)
     world.leaders[1] = 1; /* the former leader still reports */
     expect_unknown_backlogs();
     world.leaders[1] = 2;
-    world.report_versions[1] = 7;
-    expect_unknown_backlogs();
     add_backlogs();
     world.shards[1].shares_count = 0; /* the leader loads */
     world.delays[1].waiting = -1;
@@ -536,7 +533,7 @@ int main(void)
         TEST(the_first_record_after_a_quiet_time_stalls_nothing),
         TEST(positions_take_turns_at_the_reads),
         TEST(an_unknown_lag_is_not_zero),
-        TEST(a_follower_speaks_for_a_leader_of_an_older_release),
+        TEST(a_follower_speaks_for_a_silent_leader),
         TEST(a_disk_without_a_size_is_not_low),
         TEST(free_space_is_compared_with_the_quota),
         TEST(health_names_the_worst_first),

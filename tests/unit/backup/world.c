@@ -38,7 +38,7 @@ int world_open(void **state)
     register_broker(world->metadata, 2);
     world->cluster_id = cluster_metadata_id(world->metadata);
     struct features_raised_record_feature level = {.name = wire_string_from("flotilla.version"),
-                                                   .level = CLUSTER_LEVEL_ARCHIVE};
+                                                   .level = CLUSTER_LEVEL_FLOOR};
     struct wire_writer writer;
     wire_writer_init(&writer, 64);
     cluster_record_begin(&writer, CLUSTER_RECORD_FEATURES_RAISED);

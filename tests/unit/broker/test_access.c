@@ -306,7 +306,7 @@ static int32_t join_by_pattern(struct fixture *fixture, const char *group_id)
 static void a_pattern_finds_no_hidden_topic(void **state)
 {
     const int16_t levels[CLUSTER_FEATURES] = {
-        [CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_TRANSACTIONS,
+        [CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_FLOOR,
         [CLUSTER_FEATURE_GROUP] = CLUSTER_GROUP_CONSUMER_PROTOCOL,
     };
     struct fixture *fixture = *state;

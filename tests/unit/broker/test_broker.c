@@ -358,8 +358,8 @@ static void make_meta_old(const struct fixture *fixture)
     snprintf(path, sizeof path, "%s/meta", fixture->directory);
     assert_int_equal(io_path_read(path, 4096, &content), 0);
     size_t length = content->length_bytes - sizeof(uint64_t) - sizeof(uint32_t) -
-                    sizeof(struct uuid) - sizeof(uint32_t);
-    assert_int_equal(content->data[7], 3);
+                    sizeof(struct uuid) - 2 * sizeof(uint32_t);
+    assert_int_equal(content->data[7], 4);
     content->data[7] = 2;
     uint32_t crc = htonl(crc32c(0, content->data, length));
     memcpy(content->data + length, &crc, sizeof crc);
@@ -395,7 +395,7 @@ static void test_starts_are_written_down(void **state)
     assert_starts(&directory, 2, CLUSTER_DIRECTORY_STARTS_MAX + 1);
 }
 
-static void test_meta_of_the_version_before_is_read(void **state)
+static void test_meta_of_version_2_is_read(void **state)
 {
     struct fixture *fixture = *state;
     struct data_directory first = open_directory(fixture, 1);
@@ -457,7 +457,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_foreign_directory_is_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_damaged_meta_is_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_starts_are_written_down, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_meta_of_the_version_before_is_read, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_meta_of_version_2_is_read, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_directory_in_use_is_refused, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_busy_port_is_refused, set_up, tear_down),
     };

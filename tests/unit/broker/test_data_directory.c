@@ -4,6 +4,7 @@
  */
 #include "../io/directory.h"
 
+#include "base/crc32c.h"
 #include "broker/identity/data_directory.h"
 #include "io/file.h"
 #include "replica/commit_checkpoint_file.h"
@@ -14,9 +15,6 @@
 #include <string.h>
 
 #include <cmocka.h>
-
-#define VERSION_POSITION 7 /* its last byte, in `meta` */
-#define VERSION_OF_FIRST_FORMAT 3
 
 static struct directory place;
 static char cluster_name[] = "test";
@@ -46,9 +44,7 @@ static void test_a_raised_format_outlasts_later_writes(void **state)
     (void)state;
     directory_begin(&place);
     struct data_directory directory = start();
-    struct buf *first = read_meta();
-    assert_int_equal(first->data[VERSION_POSITION], VERSION_OF_FIRST_FORMAT);
-    buf_release(first);
+    assert_int_equal(directory.format, DATA_FORMAT_FLOOR);
     assert_int_equal(data_directory_raise_format(&directory, DATA_FORMAT_NEWEST), 0);
     assert_int_equal(data_directory_set_joined(&directory, 1001), 0);
     assert_int_equal(start().format, DATA_FORMAT_NEWEST);
@@ -156,18 +152,46 @@ static void test_a_checkpoint_without_a_whole_page_of_entries_is_lost(void **sta
     directory_end(&place);
 }
 
-static void test_a_directory_of_an_earlier_format_gets_its_checkpoint_without_doubt(void **state)
+/* Makes the directory one of an old format, which has a replica. */
+static void set_old_format(uint8_t format)
 {
-    (void)state;
-    directory_begin(&place);
-    struct data_directory first = start();
-    assert_int_equal(data_directory_raise_format(&first, DATA_FORMAT_WRITE_AHEAD), 0);
+    struct buf *meta = read_meta();
+    size_t checked = meta->length_bytes - 4;
+    meta->data[checked - 1] = format;
+    uint32_t crc = crc32c(0, meta->data, checked);
+    for (size_t i = 0; i < 4; i++) {
+        meta->data[checked + i] = (uint8_t)(crc >> (24 - 8 * i));
+    }
+    assert_int_equal(io_path_replace(directory_join(&place, "meta"), meta->data, checked + 4), 0);
+    buf_release(meta);
     assert_int_equal(io_directory_make(directory_join(&place, "groups")), 0);
     assert_int_equal(io_directory_make(directory_join(&place, "groups/1002")), 0);
-    assert_int_equal(remove(directory_join(&place, COMMIT_CHECKPOINT_NAME)), 0);
-    struct data_directory second = start();
-    assert_true(uuid_equal(&first.id, &second.id) && !is_in_doubt(1002));
-    directory_end(&place);
+}
+
+/* Format 3 is the first that must have a whole checkpoint. */
+static void test_an_old_directory_is_judged_by_its_own_format_and_then_converted(void **state)
+{
+    (void)state;
+    for (int round = 0; round < 4; round++) {
+        uint8_t format = round < 2 ? 2 : 3;
+        struct io_file *file = NULL;
+        directory_begin(&place);
+        (void)start();
+        set_old_format(format);
+        assert_int_equal(commit_checkpoint_open(place.path, &file), 0);
+        assert_int_equal(io_file_truncate(file, COMMIT_CHECKPOINT_PAGE_BYTES), 0);
+        io_file_release(file);
+        if (round % 2 == 0) {
+            assert_int_equal(remove(directory_join(&place, COMMIT_CHECKPOINT_NAME)), 0);
+        }
+        struct data_directory converted = start();
+        assert_int_equal(converted.format, DATA_FORMAT_FLOOR);
+        assert_int_equal(converted.is_renewed, format == 3);
+        struct data_directory next = start();
+        assert_true(next.format == DATA_FORMAT_FLOOR && uuid_equal(&next.id, &converted.id));
+        assert_int_equal(is_in_doubt(1002), format == 3);
+        directory_end(&place);
+    }
 }
 
 int main(void)
@@ -176,7 +200,7 @@ int main(void)
         cmocka_unit_test(test_a_raised_format_outlasts_later_writes),
         cmocka_unit_test(test_a_lost_file_of_the_identity_puts_all_replicas_in_doubt),
         cmocka_unit_test(test_a_checkpoint_without_a_whole_page_of_entries_is_lost),
-        cmocka_unit_test(test_a_directory_of_an_earlier_format_gets_its_checkpoint_without_doubt),
+        cmocka_unit_test(test_an_old_directory_is_judged_by_its_own_format_and_then_converted),
         cmocka_unit_test(test_an_older_meta_gets_the_last_start_and_the_format_back),
         cmocka_unit_test(test_damage_never_passes_for_another_format),
     };

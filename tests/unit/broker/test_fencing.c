@@ -149,7 +149,7 @@ static void a_coordinator_that_was_replaced_refuses_no_new_consumer(void **state
 {
     (void)state;
     const int16_t levels[CLUSTER_FEATURES] = {
-        [CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_TRANSACTIONS,
+        [CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_FLOOR,
         [CLUSTER_FEATURE_GROUP] = CLUSTER_GROUP_CONSUMER_PROTOCOL,
     };
     struct fixture fixture;

@@ -18,6 +18,7 @@
 
 #define OTHERS (CLUSTER_BROKERS_ADMITTED_MAX - 1)
 #define SECTOR_BYTES 512
+#define OWN_RECORD_SECTORS 0xf8 /* a mask; an earlier format lacks these records */
 /* Broker 2 has directory_id. */
 #define WITNESS(id) (&(struct witness){id, {{(uint8_t)((id)-1)}}})
 
@@ -91,7 +92,7 @@ static void overwrite_sectors(uint32_t mask, const uint8_t *page)
 static void test_the_largest_cluster_is_remembered_whole(void **state)
 {
     (void)state;
-    struct own_generations own = {.is_per_broker = true};
+    struct own_generations own = {0};
     struct generations others = {0};
     step(&own, &others, 1);
     step(&own, &others, 2);
@@ -108,7 +109,7 @@ static void test_the_largest_cluster_is_remembered_whole(void **state)
 static void test_a_damaged_overflow_file_leaves_the_checkpoint(void **state)
 {
     (void)state;
-    struct own_generations own = {.is_per_broker = true};
+    struct own_generations own = {0};
     struct generations others = {0};
     step(&own, &others, 1);
     for (off_t length = 16 + 28 * OTHERS - 1; length >= 0; length--) {
@@ -121,7 +122,7 @@ static void test_a_damaged_overflow_file_leaves_the_checkpoint(void **state)
 static void test_a_new_checkpoint_voids_the_overflow_file(void **state)
 {
     (void)state;
-    struct own_generations own = {.is_per_broker = true};
+    struct own_generations own = {0};
     struct generations others = {0};
     step(&own, &others, 1);
     assert_int_equal(
@@ -134,15 +135,14 @@ static void test_a_new_checkpoint_voids_the_overflow_file(void **state)
 static void test_an_earlier_format_gives_its_generation_to_every_broker(void **state)
 {
     (void)state;
-    struct own_generations own = {.highest = 40, .unlisted = 40};
+    struct own_generations own = {.highest = 40};
     struct generations others = {0};
+    const uint8_t zeros[COMMIT_CHECKPOINT_PAGE_BYTES] = {0};
     store(&own, &others);
+    overwrite_sectors(OWN_RECORD_SECTORS, zeros);
     load(&own, &others);
-    assert_false(own.is_per_broker);
-    own.is_per_broker = true;
     step(&own, &others, OTHERS);
     load(&own, &others);
-    assert_true(own.is_per_broker);
     assert_int_equal(own_generation_for(&own, WITNESS(OTHERS)), 41);
     assert_int_equal(own_generation_for(&own, WITNESS(1)), 40);
 }
@@ -151,11 +151,8 @@ static void test_each_directory_goes_on_from_the_generation_of_its_broker_id(voi
 {
     (void)state;
     const struct witness renewed = {OTHERS, {{0, 1}}};
-    struct own_generations own = {.is_per_broker = true};
+    struct own_generations own = {.highest = 2, .slots = {(uint64_t)OTHERS << 32 | 2}};
     struct generations others = {0};
-    step(&own, &others, OTHERS);
-    step(&own, &others, OTHERS);
-    own.is_per_directory = true;
     own_generation_raise(&own, &renewed);
     own_generation_raise(&own, &renewed);
     assert_int_equal(own_generation_for(&own, WITNESS(OTHERS)), 2);
@@ -182,7 +179,7 @@ static void test_a_directory_without_a_generation_remembers_the_others(void **st
 static void test_no_torn_write_lowers_or_hides_a_generation(void **state)
 {
     (void)state;
-    struct own_generations own = {.is_per_broker = true};
+    struct own_generations own = {0};
     struct generations others = {0};
     for (uint32_t stored = 1; stored <= 3; stored++) {
         struct buf *before = NULL;
@@ -231,9 +228,10 @@ static struct cluster_metadata *metadata_of_one(void)
     return metadata;
 }
 
-static void check_freed_slots(bool is_per_directory)
+static void test_a_freed_slot_keeps_its_generation(void **state)
 {
-    struct own_generations own = {.is_per_broker = true, .is_per_directory = is_per_directory};
+    (void)state;
+    struct own_generations own = {0};
     struct cluster_metadata *metadata = metadata_of_one();
     own_generation_raise(&own, WITNESS(1));
     own_generations_make_room(&own, metadata);
@@ -248,13 +246,6 @@ static void check_freed_slots(bool is_per_directory)
     assert_int_equal(own_generation_for(&own, WITNESS(2)), 1);
     assert_int_equal(own_generation_for(&own, WITNESS(OWN_GENERATIONS_MAX + 1)), 3);
     cluster_metadata_free(metadata);
-}
-
-static void test_a_freed_slot_keeps_its_generation(void **state)
-{
-    (void)state;
-    check_freed_slots(false);
-    check_freed_slots(true);
 }
 
 static void test_a_directory_is_remembered_until_the_table_is_tidied(void **state)

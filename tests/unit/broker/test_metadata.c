@@ -657,10 +657,6 @@ static void the_coordinator_is_the_leader_of_the_groups_partition(void **state)
     for (int16_t version = 0; version <= 5; version++) {
         find_coordinator(&exchange, &fixture, version, 0);
         assert_coordinator(&exchange, version, WIRE_ERROR_NONE, 1);
-        if (version >= 1) { /* the first feature level has no transactions */
-            find_coordinator(&exchange, &fixture, version, 1);
-            assert_coordinator(&exchange, version, WIRE_ERROR_UNSUPPORTED_VERSION, -1);
-        }
     }
     assert_int_equal(fake_controller_forwarded(), 0);
     fixture_close(&fixture);

@@ -168,7 +168,7 @@ static void mark(struct marking *marking)
 static int open_partition(void **state)
 {
     (void)state;
-    const int16_t levels[CLUSTER_FEATURES] = {[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_ARCHIVE};
+    const int16_t levels[CLUSTER_FEATURES] = {[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_FLOOR};
     struct wire_writer record;
     fixture_open(&fixture);
     wire_writer_init(&record, 64);

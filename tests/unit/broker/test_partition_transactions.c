@@ -167,8 +167,7 @@ static void expect_fetched(struct exchange *exchange, int64_t stable_offset, int
 static int open_partition(void **state)
 {
     (void)state;
-    const int16_t levels[CLUSTER_FEATURES] = {[CLUSTER_FEATURE_FLOTILLA] =
-                                                  CLUSTER_LEVEL_TRANSACTIONS};
+    const int16_t levels[CLUSTER_FEATURES] = {[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_FLOOR};
     struct wire_writer record;
     struct cluster_change change;
     fixture_open(&fixture);

@@ -11,6 +11,7 @@
 #include "broker/state/broker_process.h"
 
 #include "base/trace.h"
+#include "broker/peer/peer_profile.h"
 #include "broker/state/broker_end.h"
 #include "wire/peer_hello.h"
 
@@ -67,6 +68,12 @@ static void take_hello(struct io_stream *stream)
     wire_write_int32(&writer, 0); /* the size */
     wire_write_int32(&writer, 0); /* the hello's correlation id */
     peer_hello_response_encode(&hello_answer, 0, &writer);
+    struct peer_profile profile = {
+        .features[CLUSTER_FEATURE_FLOTILLA].level_max = CLUSTER_LEVEL_FLOOR,
+        .origin.founding = PEER_FOUNDING_JOINED,
+        .request_count = 2,
+        .requests = {{RAFT_FRAME_TYPE, 0, 0}, {PEER_PING_TYPE, 0, PEER_PING_VERSION_FLOOR}}};
+    peer_profile_write(&profile, &writer);
     wire_patch_int32(&writer, 0, (int32_t)wire_writer_length(&writer) - 4);
     struct buf *frame = wire_writer_take(&writer);
     io_stream_send(stream, (struct buf_slice){frame, frame->data, frame->length_bytes});
@@ -142,6 +149,7 @@ static int open(void **state)
     fixture.broker.shards = shards_new(1, 1);
     fixture.broker.shard_states = &fixture.shard;
     fixture.broker.shard_count = 1;
+    fixture.broker.knows_origin = true;
     fixture.broker.peer_port = 1;
     fixture.guard.own_broker_id = 1;
     fixture.broker.guard = &fixture.guard;

@@ -20,6 +20,7 @@
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_process.h"
 
+#include "broker/peer/peer_profile.h"
 #include "broker/state/broker_end.h"
 #include "wire/peer_hello.h"
 
@@ -197,6 +198,12 @@ static void answer_hello(struct fixture *fixture, int16_t error)
     wire_write_int32(&writer, 0); /* the size */
     wire_write_int32(&writer, 0); /* the hello's correlation id */
     peer_hello_response_encode(&answer, 0, &writer);
+    struct peer_profile profile = {
+        .features[CLUSTER_FEATURE_FLOTILLA].level_max = CLUSTER_LEVEL_FLOOR,
+        .origin.founding = PEER_FOUNDING_JOINED,
+        .request_count = 2,
+        .requests = {{RAFT_FRAME_TYPE, 0, 0}, {PEER_PING_TYPE, 0, PEER_PING_VERSION_FLOOR}}};
+    peer_profile_write(&profile, &writer);
     wire_patch_int32(&writer, 0, (int32_t)wire_writer_length(&writer) - 4);
     struct buf *frame = wire_writer_take(&writer);
     assert_int_equal(send(fixture->accepted, frame->data, frame->length_bytes, 0),
@@ -252,6 +259,7 @@ static void open_shard(struct fixture *fixture, struct shards *shards, uint32_t 
     fixture->broker.given_up = &fixture->given_up;
     fixture->shard.hooks = &hooks;
     fixture->config.peer_advertised_host = own_host;
+    fixture->broker.knows_origin = true;
     fixture->shard.broker = &fixture->broker;
     fixture->shard.config = &fixture->config;
     fixture->shard.shard = shards_get(shards, number);

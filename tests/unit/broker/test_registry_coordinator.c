@@ -27,7 +27,7 @@ struct asked {
 
 static struct replica_group *begin(struct fixture *fixture)
 {
-    const int16_t levels[CLUSTER_FEATURES] = {[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_REGISTRY};
+    const int16_t levels[CLUSTER_FEATURES] = {[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_FLOOR};
     struct wire_writer record;
     struct cluster_change change;
     fixture_open(fixture);

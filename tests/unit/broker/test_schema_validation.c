@@ -220,25 +220,12 @@ static void fill_cache(const char *ids)
     expect(&exchange, WIRE_ERROR_NONE, "");
 }
 
-static void raise_to(int16_t level)
-{
-    const int16_t levels[CLUSTER_FEATURES] = {[CLUSTER_FEATURE_FLOTILLA] = level};
-    struct wire_writer record;
-    struct cluster_change change;
-    wire_writer_init(&record, 64);
-    assert_true(cluster_features_write_raise(fixture.shard.metadata, levels, &record));
-    assert_true(cluster_apply(fixture.shard.metadata, record.buf->data, wire_writer_length(&record),
-                              &change));
-    wire_writer_free(&record);
-}
-
 static int open_topic(void **state)
 {
     (void)state;
     skipped_ns = 0;
     asked.done = NULL;
     fixture_open(&fixture);
-    raise_to(CLUSTER_LEVEL_REGISTRY);
     fixture_add_topic(&fixture, "t", 2, (const char *[]){VALUES, "true", NULL});
     return 0;
 }
@@ -446,14 +433,10 @@ static bool may_have(const char *topic, const char *name)
     return is_good;
 }
 
-static void the_configs_need_their_level_and_an_ordinary_topic(void **state)
+static void the_configs_need_an_ordinary_topic(void **state)
 {
     (void)state;
     fixture_open(&fixture);
-    raise_to(CLUSTER_LEVEL_REGISTRY - 1);
-    assert_false(may_have("t", KEYS));
-    assert_true(may_have("t", "preallocate"));
-    raise_to(CLUSTER_LEVEL_REGISTRY);
     assert_true(may_have("t", KEYS));
     assert_false(may_have("__consumer_offsets", VALUES));
     fixture_close(&fixture);
@@ -474,7 +457,7 @@ int main(void)
         TEST(a_retry_of_a_stored_batch_passes_after_the_deletion),
         TEST(a_listing_outlives_the_leadership),
         TEST(no_batch_passes_unread),
-        cmocka_unit_test(the_configs_need_their_level_and_an_ordinary_topic),
+        cmocka_unit_test(the_configs_need_an_ordinary_topic),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
  * test_share_fetch.c -- tests the moments at which a leader may answer a share consumer.  The test
  * plays the share coordinator.
  */
+#include "broker/share/share_offset_call.h"
 #include "broker/share/share_partition.h"
 #include "broker_fixture.h"
 #include "exchange.h"
@@ -51,6 +52,7 @@ static void open_bench(struct bench *bench)
     bench->scatter.group_id = wire_string_from("workers");
     bench->share =
         share_partition_open(shard, bench->scatter.group_id, topic->partitions[0].raft_group_id);
+    shard->shares->is_creating_topic = true; /* the played coordinator needs no topic */
     bench->share->is_wanted = true;
     answer_store(bench, WIRE_ERROR_NONE);
     exchange_produce(shard, "jobs", &(struct batch_spec){0});
@@ -109,6 +111,8 @@ static void begin_work(struct bench *bench)
     open_bench(bench);
     answer_store(bench, WIRE_ERROR_NONE);
     fetch(bench, false);
+    assert_false(bench->is_gathered); /* the lock is not stored yet */
+    answer_store(bench, WIRE_ERROR_NONE);
     expect(bench, 1, WIRE_ERROR_NONE);
 }
 
@@ -129,6 +133,7 @@ static void a_replaced_leader_delivers_nothing(void **state)
     begin_work(&bench);
     fake_group_depose_unknowingly(bench.group);
     fetch(&bench, false);
+    answer_store(&bench, WIRE_ERROR_FENCED_LEADER_EPOCH);
     expect(&bench, 0, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
     close_bench(&bench);
 }
@@ -155,6 +160,9 @@ static void a_fenced_acknowledgement_takes_its_records_along(void **state)
     fake_group_depose_unknowingly(bench.group);
     fetch(&bench, true);
     answer_store(&bench, WIRE_ERROR_FENCED_LEADER_EPOCH);
+    assert_non_null(bench.item->forward); /* of the acknowledgement; no other leader takes it */
+    share_offset_call_cancel(bench.item->forward);
+    bench.item->forward->done(bench.item->forward, WIRE_ERROR_REQUEST_TIMED_OUT);
     expect(&bench, 0, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
     assert_int_equal(bench.item->acknowledge_error, WIRE_ERROR_NOT_LEADER_OR_FOLLOWER);
     close_bench(&bench);
@@ -169,6 +177,7 @@ static void a_fetch_waits_for_the_disk(void **state)
     fetch(&bench, false);
     assert_false(bench.is_gathered);
     fake_group_load(bench.group);
+    answer_store(&bench, WIRE_ERROR_NONE);
     expect(&bench, 1, WIRE_ERROR_NONE);
     close_bench(&bench);
 }

@@ -395,7 +395,7 @@ static int set_up(void **state)
         .decided_offset = 1000,
     };
     const struct cluster_topic_request request = fixture_request("t", 1, 1, 1, 1);
-    world.shard.metadata->raised_levels[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_ARCHIVE;
+    world.shard.metadata->raised_levels[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_FLOOR;
     cluster_set_owner(world.shard.metadata, &(struct cluster_owner){.has_archive = true});
     (void)fixture_create(world.shard.metadata, &request);
     configure("remote.storage.enable", "true");
@@ -705,26 +705,6 @@ static void the_controller_sweeps_only_topics_that_it_has_deleted(void **state)
     assert_false(controller_deletes(2)); /* of another cluster with this name */
 }
 
-static void an_older_level_stores_nothing_of_tiered_storage(void **state)
-{
-    (void)state;
-    const struct cluster_config_alteration alteration = {{"log.local.retention.ms", 22, "1", 1},
-                                                         CLUSTER_CONFIG_SET};
-    struct cluster_problem problem;
-    struct wire_writer record;
-    world.shard.metadata->raised_levels[CLUSTER_FEATURE_FLOTILLA] = CLUSTER_LEVEL_QUEUES;
-    world.closed_end = 10;
-    configure("retention.ms", "1");
-    look();
-    assert_int_equal(world.note_count, 0);
-    assert_int_equal(world.shard.metadata->tiering.config_version, 1);
-    wire_writer_init(&record, 64);
-    cluster_plan_alter_broker_config(world.shard.metadata, 0, &alteration, 1, false, &record,
-                                     &problem);
-    wire_writer_free(&record);
-    assert_int_equal(problem.error, WIRE_ERROR_INVALID_CONFIG);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -749,7 +729,6 @@ int main(void)
         TEST(only_a_proven_owner_deletes),
         TEST(a_deleted_object_gets_a_whole_grace_period),
         TEST(the_controller_sweeps_only_topics_that_it_has_deleted),
-        TEST(an_older_level_stores_nothing_of_tiered_storage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,22 +5,6 @@
  */
 #include "cluster_fixture.h"
 
-#include "cluster/feature.h"
-#include "cluster/record.h"
-#include "wire/features_raised.h"
-
-static void raise_to(struct cluster_metadata *metadata, int16_t level)
-{
-    struct features_raised_record_feature feature = {
-        wire_string_from(cluster_feature_table[CLUSTER_FEATURE_FLOTILLA].name), level};
-    const struct features_raised_record record = {.features = &feature, .features_count = 1};
-    struct wire_writer writer;
-    wire_writer_init(&writer, 64);
-    cluster_record_begin(&writer, CLUSTER_RECORD_FEATURES_RAISED);
-    features_raised_record_encode(&record, 0, &writer);
-    (void)fixture_apply(metadata, &writer);
-}
-
 /* The name of a topic is one letter, which is also its id. */
 static enum wire_error plan(const struct cluster_metadata *metadata, const char *name,
                             const char *key, const char *value, struct wire_writer *record)
@@ -45,29 +29,12 @@ static const struct cluster_topic *target_of(const struct cluster_metadata *meta
     return cluster_delay_target(metadata, &id);
 }
 
-static void an_older_level_stores_neither_config(void **state)
-{
-    (void)state;
-    struct cluster_metadata *metadata = fixture_cluster(1, NULL);
-    struct wire_writer record;
-    raise_to(metadata, CLUSTER_LEVEL_QUEUES - 1);
-    assert_int_equal(plan(metadata, "a", "delay.target", "b", &record), WIRE_ERROR_INVALID_CONFIG);
-    assert_int_equal(plan(metadata, "a", "delay.target", "", &record), WIRE_ERROR_INVALID_CONFIG);
-    assert_int_equal(plan(metadata, "a", "delay.ms", "0", &record), WIRE_ERROR_INVALID_CONFIG);
-    raise_to(metadata, CLUSTER_LEVEL_QUEUES);
-    assert_int_equal(plan(metadata, "a", "delay.ms", "0", &record), WIRE_ERROR_NONE);
-    (void)fixture_apply(metadata, &record);
-    assert_null(target_of(metadata, 'a'));
-    cluster_metadata_free(metadata);
-}
-
 static void a_loop_of_two_simultaneous_plans_forwards_nothing(void **state)
 {
     (void)state;
     struct cluster_metadata *metadata = fixture_cluster(1, NULL);
     struct wire_writer first;
     struct wire_writer second;
-    raise_to(metadata, CLUSTER_LEVEL_QUEUES);
     assert_int_equal(plan(metadata, "a", "delay.target", "b", &first), WIRE_ERROR_NONE);
     assert_int_equal(plan(metadata, "b", "delay.target", "a", &second), WIRE_ERROR_NONE);
     (void)fixture_apply(metadata, &first);
@@ -80,14 +47,11 @@ static void a_loop_of_two_simultaneous_plans_forwards_nothing(void **state)
     cluster_metadata_free(metadata);
 }
 
-static void an_older_level_stores_no_mirror_source(void **state)
+static void a_mirror_source_may_not_be_empty(void **state)
 {
     (void)state;
     struct cluster_metadata *metadata = fixture_cluster(1, NULL);
     struct wire_writer record;
-    raise_to(metadata, CLUSTER_LEVEL_ARCHIVE - 1);
-    assert_int_equal(plan(metadata, "a", "mirror.source", "s", &record), WIRE_ERROR_INVALID_CONFIG);
-    raise_to(metadata, CLUSTER_LEVEL_ARCHIVE);
     assert_int_equal(plan(metadata, "a", "mirror.source", "", &record), WIRE_ERROR_INVALID_CONFIG);
     assert_int_equal(plan(metadata, "a", "mirror.source", "s", &record), WIRE_ERROR_NONE);
     wire_writer_free(&record);
@@ -97,8 +61,7 @@ static void an_older_level_stores_no_mirror_source(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_older_level_stores_neither_config),
-        cmocka_unit_test(an_older_level_stores_no_mirror_source),
+        cmocka_unit_test(a_mirror_source_may_not_be_empty),
         cmocka_unit_test(a_loop_of_two_simultaneous_plans_forwards_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

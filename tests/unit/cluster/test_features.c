@@ -10,7 +10,7 @@
 
 #define NAME "flotilla.version"
 #define NEWEST CLUSTER_LEVEL_NEWEST
-#define RECORD_COUNT_POSITION 9 /* its last byte, in a snapshot */
+#define FLOOR CLUSTER_LEVEL_FLOOR
 
 static struct cluster_metadata *metadata;
 static struct cluster_feature_support supports[4];
@@ -80,11 +80,11 @@ static bool apply_level(const char *name, int16_t to)
 static void test_a_level_rises_and_never_falls(void **state)
 {
     (void)state;
-    update(NAME, 1, CLUSTER_FEATURE_UPGRADE, NULL);
-    assert_int_equal(level(), 1);
+    update(NAME, FLOOR, CLUSTER_FEATURE_UPGRADE, NULL);
+    assert_int_equal(level(), FLOOR);
     update(NAME, NEWEST, CLUSTER_FEATURE_UPGRADE, NULL);
     update(NAME, NEWEST, CLUSTER_FEATURE_UPGRADE, NULL);
-    update(NAME, 1, CLUSTER_FEATURE_UNSAFE_DOWNGRADE, "cannot go back");
+    update(NAME, FLOOR, CLUSTER_FEATURE_UNSAFE_DOWNGRADE, "cannot go back");
     assert_true(apply_level(NAME, 1));
     assert_int_equal(level(), NEWEST);
 }
@@ -95,21 +95,18 @@ static void test_every_broker_must_show_its_support(void **state)
     support_count = 2;
     update(NAME, NEWEST, CLUSTER_FEATURE_UPGRADE, "broker 3 is down");
     support_count = 4;
-    supports[3] = (struct cluster_feature_support){.broker_id = 4, .level_max = {1}};
+    supports[3] = (struct cluster_feature_support){.broker_id = 4, .level_max = {FLOOR}};
     update(NAME, NEWEST, CLUSTER_FEATURE_UPGRADE, "broker 4 supports");
     support_count = 3;
     supports[1].incarnation = fixture_id(9);
     update(NAME, NEWEST, CLUSTER_FEATURE_UPGRADE, "broker 2 is down");
-    assert_int_equal(level(), 1);
+    assert_int_equal(level(), FLOOR);
 }
 
-static void test_the_features_of_clients_need_their_formats(void **state)
+static void test_the_features_of_clients_rise_one_by_one(void **state)
 {
     (void)state;
     update("group.version", 0, CLUSTER_FEATURE_UPGRADE, NULL);
-    update("group.version", 1, CLUSTER_FEATURE_UPGRADE, "needs flotilla.version 2");
-    update("transaction.version", 1, CLUSTER_FEATURE_UPGRADE, "needs flotilla.version 2");
-    update(NAME, NEWEST, CLUSTER_FEATURE_UPGRADE, NULL);
     update("transaction.version", 1, CLUSTER_FEATURE_UPGRADE, NULL);
     update("transaction.version", 2, CLUSTER_FEATURE_UPGRADE, NULL);
     update("transaction.version", 0, CLUSTER_FEATURE_SAFE_DOWNGRADE, "cannot go back");
@@ -121,30 +118,31 @@ static void test_odd_updates_are_refused(void **state)
 {
     (void)state;
     update(NAME, NEWEST + 1, CLUSTER_FEATURE_UPGRADE, "supports levels");
-    update(NAME, 0, CLUSTER_FEATURE_SAFE_DOWNGRADE, "supports levels");
+    update(NAME, FLOOR - 1, CLUSTER_FEATURE_SAFE_DOWNGRADE, "supports levels");
     update(NAME, NEWEST, CLUSTER_FEATURE_SAFE_DOWNGRADE, "cannot raise");
     update(NAME, NEWEST, 0, "is unknown");
     update("a\nb", 1, CLUSTER_FEATURE_UPGRADE, "a?b");
     update("absent", 0, CLUSTER_FEATURE_SAFE_DOWNGRADE, "no feature");
     assert_false(apply_level(NAME, NEWEST + 1));
     assert_false(apply_level("later.version", 1));
-    assert_int_equal(level(), 1);
+    assert_int_equal(level(), FLOOR);
 }
 
-static void test_a_snapshot_names_only_raised_levels(void **state)
+static void test_a_snapshot_keeps_a_recorded_level_below_the_floor(void **state)
 {
-    struct buf *first = NULL;
+    struct buf *old = NULL;
     struct buf *raised = NULL;
     (void)state;
-    cluster_snapshot_write(metadata, &first);
-    assert_int_equal(first->data[RECORD_COUNT_POSITION], 4); /* the counters and three brokers */
+    assert_true(apply_level(NAME, 4));
+    cluster_snapshot_write(metadata, &old);
     update(NAME, NEWEST, CLUSTER_FEATURE_UPGRADE, NULL);
     cluster_snapshot_write(metadata, &raised);
-    assert_true(cluster_snapshot_restore(metadata, first->data, first->length_bytes));
-    assert_int_equal(level(), 1);
+    assert_true(cluster_snapshot_restore(metadata, old->data, old->length_bytes));
+    assert_int_equal(level(), FLOOR);
+    assert_int_equal(cluster_feature_recorded_level(metadata, CLUSTER_FEATURE_FLOTILLA), 4);
     assert_true(cluster_snapshot_restore(metadata, raised->data, raised->length_bytes));
     assert_int_equal(level(), NEWEST);
-    buf_release(first);
+    buf_release(old);
     buf_release(raised);
 }
 
@@ -154,11 +152,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_level_rises_and_never_falls, three_new_brokers, end),
         cmocka_unit_test_setup_teardown(test_every_broker_must_show_its_support, three_new_brokers,
                                         end),
-        cmocka_unit_test_setup_teardown(test_the_features_of_clients_need_their_formats,
+        cmocka_unit_test_setup_teardown(test_the_features_of_clients_rise_one_by_one,
                                         three_new_brokers, end),
         cmocka_unit_test_setup_teardown(test_odd_updates_are_refused, three_new_brokers, end),
-        cmocka_unit_test_setup_teardown(test_a_snapshot_names_only_raised_levels, three_new_brokers,
-                                        end),
+        cmocka_unit_test_setup_teardown(test_a_snapshot_keeps_a_recorded_level_below_the_floor,
+                                        three_new_brokers, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -41,7 +41,6 @@ static int begin(void **state)
     may_name_author = false;
     may_write_letters = false;
     metadata = cluster_metadata_new();
-    raise_level(CLUSTER_LEVEL_TRANSACTIONS);
     return 0;
 }
 
@@ -129,18 +128,12 @@ static void test_a_full_table_takes_changes_and_deletions(void **state)
     assert_int_equal(set("a", SESSION, "80"), WIRE_ERROR_NONE);
 }
 
-static void test_the_first_level_stores_nothing(void **state)
+static void test_level_16_stores_no_name_of_level_17(void **state)
 {
     (void)state;
-    cluster_reset(metadata);
-    assert_int_equal(set("a", SESSION, "80"), WIRE_ERROR_INVALID_REQUEST);
-}
-
-static void test_older_levels_store_no_name_of_share_groups(void **state)
-{
-    (void)state;
-    assert_int_equal(set("a", RESET, "earliest"), WIRE_ERROR_INVALID_CONFIG);
-    const struct cluster_config_alteration deletion = {{RESET, sizeof RESET - 1, NULL, -1},
+    static const char name[] = "share.give.up.action";
+    assert_int_equal(set("a", name, "drop"), WIRE_ERROR_INVALID_CONFIG);
+    const struct cluster_config_alteration deletion = {{name, sizeof name - 1, NULL, -1},
                                                        CLUSTER_CONFIG_DELETE};
     const struct group_config_request request = {
         wire_string_from("a"), &deletion, 1, true, &bounds, 0, client, false, false};
@@ -151,15 +144,13 @@ static void test_older_levels_store_no_name_of_share_groups(void **state)
     assert_int_equal(problem.error, WIRE_ERROR_NONE);
     size_t length = wire_writer_length(&record);
     assert_non_null(memmem(record.buf->data, length, SESSION, sizeof SESSION - 1));
-    assert_null(memmem(record.buf->data, length, "share", 5));
-    assert_null(memmem(record.buf->data, length, "errors", 6));
+    assert_null(memmem(record.buf->data, length, name, sizeof name - 1));
     wire_writer_free(&record);
 }
 
 static void test_texts_and_booleans_outlast_other_changes_and_a_snapshot(void **state)
 {
     (void)state;
-    raise_level(CLUSTER_LEVEL_QUEUES);
     assert_int_equal(set("a", DEAD_LETTERS, "__jobs"), WIRE_ERROR_INVALID_CONFIG);
     assert_int_equal(set("a", DEAD_LETTERS, "no name"), WIRE_ERROR_INVALID_CONFIG);
     assert_int_equal(set("a", DEAD_LETTERS, " dlq.jobs "), WIRE_ERROR_NONE);
@@ -199,7 +190,6 @@ static void test_durations_are_read_as_java_reads_them(void **state)
                 {"PT1.5M", -1},
                 {"P99999999999D", -1},
                 {"", -1}};
-    raise_level(CLUSTER_LEVEL_QUEUES);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char value[64];
         int64_t ms = -1;
@@ -224,7 +214,6 @@ static void assert_start(const char *text)
 static void test_a_queue_begins_at_the_time_of_its_first_config(void **state)
 {
     (void)state;
-    raise_level(CLUSTER_LEVEL_WITNESSES);
     assert_int_equal(set("a", RESET, "by_timestamp:5"), WIRE_ERROR_INVALID_CONFIG);
     assert_int_equal(set("b", DEAD_LETTERS, "dlq.jobs"), WIRE_ERROR_NONE);
     assert_false(
@@ -273,7 +262,6 @@ static void test_the_author_of_letters_is_the_client_that_sends_the_jobs_there(v
 {
     const char *copy = "errors.deadletterqueue.copy.record.enable";
     (void)state;
-    raise_level(CLUSTER_LEVEL_WITNESSES);
     assert_author("User:ann", DEAD_LETTERS, "dlq.old", "");
     raise_level(CLUSTER_LEVEL_SAFE_DEFAULTS);
     assert_author("User:ann", DEAD_LETTERS, "dlq.jobs", "User:ann");
@@ -304,9 +292,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_two_changes_at_once_both_outlast_a_snapshot, begin,
                                         end),
         cmocka_unit_test_setup_teardown(test_a_full_table_takes_changes_and_deletions, begin, end),
-        cmocka_unit_test_setup_teardown(test_the_first_level_stores_nothing, begin, end),
-        cmocka_unit_test_setup_teardown(test_older_levels_store_no_name_of_share_groups, begin,
-                                        end),
+        cmocka_unit_test_setup_teardown(test_level_16_stores_no_name_of_level_17, begin, end),
         cmocka_unit_test_setup_teardown(
             test_texts_and_booleans_outlast_other_changes_and_a_snapshot, begin, end),
         cmocka_unit_test_setup_teardown(test_a_queue_begins_at_the_time_of_its_first_config, begin,

@@ -245,20 +245,11 @@ static void drain(const struct cluster_metadata *metadata, uint32_t broker_id,
     cluster_plan_drain_broker(metadata, broker_id, CLUSTER_DRAIN_LASTING, record, problem);
 }
 
-static void test_drains_and_explicit_assignments_need_their_feature_level(void **state)
+static void test_drains_and_explicit_assignments_are_stored(void **state)
 {
     (void)state;
     struct cluster_metadata *metadata = cluster_with_topic(3, NULL, 1, 1);
     const struct cluster_partition *partition = &topic_of(metadata)->partitions[0];
-    assert_int_equal(run(metadata, drain, 1).error, WIRE_ERROR_UNSUPPORTED_VERSION);
-    move_to(metadata, 2, false);
-    assert_false(partition->is_explicit);
-
-    struct wire_writer writer;
-    wire_writer_init(&writer, 64);
-    assert_true(cluster_features_write_raise(
-        metadata, (int16_t[CLUSTER_FEATURES]){CLUSTER_LEVEL_BALANCE}, &writer));
-    fixture_apply(metadata, &writer);
     assert_int_equal(run(metadata, drain, 9).error, WIRE_ERROR_BROKER_ID_NOT_REGISTERED);
     assert_int_equal(run(metadata, drain, 1).error, WIRE_ERROR_NONE);
     assert_int_equal(cluster_broker_find(metadata, 1)->drain, CLUSTER_DRAIN_LASTING);
@@ -281,7 +272,7 @@ int main(void)
         cmocka_unit_test(test_leaving_and_a_topic_at_once),
         cmocka_unit_test(test_the_last_two_at_once),
         cmocka_unit_test(test_no_way_back_to_a_leaver_that_is_needed),
-        cmocka_unit_test(test_drains_and_explicit_assignments_need_their_feature_level),
+        cmocka_unit_test(test_drains_and_explicit_assignments_are_stored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

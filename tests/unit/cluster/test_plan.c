@@ -382,7 +382,7 @@ static void test_cluster_id(void **state)
     cluster_metadata_free(metadata);
 }
 
-static void test_founding_id_is_random_from_its_level_on(void **state)
+static void test_founding_id_is_random_beside_a_chosen_cluster_id(void **state)
 {
     (void)state;
     const struct uuid chosen = fixture_id(1);
@@ -392,31 +392,24 @@ static void test_founding_id_is_random_from_its_level_on(void **state)
                                          .kafka_port = 1,
                                          .peer_host = "a",
                                          .peer_port = 2};
-    for (int16_t level = CLUSTER_LEVEL_FIRST + 1; level <= CLUSTER_LEVEL_NEWEST; level++) {
-        struct cluster_metadata *metadata = cluster_metadata_new();
-        struct cluster_problem problem;
-        struct cluster_change change;
-        struct wire_writer record;
-        wire_writer_init(&record, 64);
-        assert_true(
-            cluster_features_write_raise(metadata, (int16_t[CLUSTER_FEATURES]){level}, &record));
-        fixture_apply(metadata, &record);
-        wire_writer_init(&record, 64);
-        cluster_plan_register_broker(metadata, &first, &chosen, &record, &problem);
-        fixture_apply(metadata, &record);
-        fixture_register_broker(metadata, 3, "", &change);
+    struct cluster_metadata *metadata = cluster_metadata_new();
+    struct cluster_problem problem;
+    struct cluster_change change;
+    struct wire_writer record;
+    wire_writer_init(&record, 64);
+    cluster_plan_register_broker(metadata, &first, &chosen, &record, &problem);
+    fixture_apply(metadata, &record);
+    fixture_register_broker(metadata, 3, "", &change);
 
-        struct buf *snapshot = NULL;
-        cluster_snapshot_write(metadata, &snapshot);
-        assert_true(cluster_snapshot_restore(metadata, snapshot->data, snapshot->length_bytes));
-        struct uuid id = cluster_metadata_id(metadata);
-        assert_true(uuid_equal(&id, &chosen));
-        id = cluster_founding_id(metadata);
-        assert_true(
-            uuid_equal(&id, level >= CLUSTER_LEVEL_FOUNDING_ID ? &first.incarnation : &chosen));
-        buf_release(snapshot);
-        cluster_metadata_free(metadata);
-    }
+    struct buf *snapshot = NULL;
+    cluster_snapshot_write(metadata, &snapshot);
+    assert_true(cluster_snapshot_restore(metadata, snapshot->data, snapshot->length_bytes));
+    struct uuid id = cluster_metadata_id(metadata);
+    assert_true(uuid_equal(&id, &chosen));
+    id = cluster_founding_id(metadata);
+    assert_true(uuid_equal(&id, &first.incarnation));
+    buf_release(snapshot);
+    cluster_metadata_free(metadata);
 }
 
 static void test_producer_ids(void **state)
@@ -649,7 +642,7 @@ int main(void)
         cmocka_unit_test(test_delete_topic),
         cmocka_unit_test(test_register_broker),
         cmocka_unit_test(test_cluster_id),
-        cmocka_unit_test(test_founding_id_is_random_from_its_level_on),
+        cmocka_unit_test(test_founding_id_is_random_beside_a_chosen_cluster_id),
         cmocka_unit_test(test_producer_ids),
         cmocka_unit_test(test_alter_topic_config),
         cmocka_unit_test(test_alter_long_lists),

@@ -119,16 +119,14 @@ static int32_t count_listed(bool with_pending)
 }
 
 /* Lets the follower take over from the leader's snapshot.  Returns the snapshot's format. */
-static int fail_over_by_snapshot(void)
+static void fail_over_by_snapshot(void)
 {
     struct buf *content = NULL;
     consumer_table_snapshot_write(coordinator.leader, &content);
     assert_true(consumer_table_snapshot_restore(coordinator.follower, content->data,
                                                 content->length_bytes));
-    int format = content->data[1];
     buf_release(content);
     coordinator_fail_over(&coordinator);
-    return format;
 }
 
 /* ---- Cases ---- */
@@ -169,12 +167,12 @@ static void a_marker_ends_the_transaction_in_every_group(void **state)
         sent.commit.group_id = wire_string_from("others");
         assert_int_equal(finish(&sent), WIRE_ERROR_NONE);
         send_offset(7, 0, 2);
-        assert_int_equal(fail_over_by_snapshot(), 2);
+        fail_over_by_snapshot();
         end_transaction(7, commits);
         consumer_table_stats(coordinator.leader, &stats);
         assert_int_equal(stats.groups, 2 * commits);
         assert_int_equal(stats.offsets, 2 * commits);
-        assert_int_equal(fail_over_by_snapshot(), 1);
+        fail_over_by_snapshot();
     }
 }
 
@@ -281,7 +279,7 @@ static void take_step(struct prng *prng, struct entry *log, int step)
             }
         }
     } else if (is_odd) {
-        (void)fail_over_by_snapshot();
+        fail_over_by_snapshot();
     } else {
         coordinator_fail_over(&coordinator);
     }

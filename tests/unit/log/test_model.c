@@ -53,7 +53,6 @@ struct model {
     uint64_t acked_term;
     uint64_t seed;
     bool has_wal;
-    bool keeps_notes;
     struct log_disk_costs costs;
     struct log *neighbours[WAL_DEFERRED_APPENDS_MIN]; /* NULL: not open */
 };
@@ -170,7 +169,6 @@ static void begin_wal(void)
     fake_set_free_bytes(0); /* short generations */
     log_stream_begin_wal(model.stream, &(struct log_wal_options){.directory = "/data",
                                                                  .salt = prng_next(&model.prng),
-                                                                 .keeps_notes = model.keeps_notes,
                                                                  .failed = wal_failed});
 }
 
@@ -641,7 +639,6 @@ static void run_history(uint64_t seed, int rounds, bool with_cuts, bool has_wal)
     memset(&model, 0, sizeof(model));
     prng_init(&model.prng, seed);
     model.has_wal = has_wal;
-    model.keeps_notes = seed % 4 >= 2;
     fake_reset();
     open_log();
     for (int round = 0; round < rounds; round++) {

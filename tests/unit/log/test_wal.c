@@ -20,11 +20,6 @@
 
 #include <cmocka.h>
 
-static size_t generation_position(void)
-{
-    return keeps_notes ? WAL_BLOCK_BYTES : 0;
-}
-
 /* ---- Cost and bounds ---- */
 
 static void test_votes_and_small_batches_share_one_sync(void **state)
@@ -446,36 +441,6 @@ static void test_a_power_cut_at_every_operation_with_deferred_batches(void **sta
     }
 }
 
-/* The stream changes its version under load, and shrinks afterwards. */
-static void test_a_power_cut_at_every_operation_of_an_upgrade(void **state)
-{
-    (void)state;
-    bool is_over = false;
-    for (uint32_t round = 0; !is_over; round++) {
-        keeps_notes = false;
-        begin(2);
-        produce(SMALL);
-        fake_fail_at(1 + round / 4, -EIO, true);
-        keeps_notes = true;
-        begin_wal(true);
-        do {
-            produce(SMALL);
-        } while (fake_step_long());
-        uint64_t records = COUNTED(wal_flushes);
-        for (int i = 0; i < 2; i++) {
-            fake_advance_ms(PAUSE_MS);
-            fake_run();
-        }
-        produce(SMALL);
-        is_over = fake_fault_is_ahead();
-        assert_true(!is_over || (records == 2 && COUNTED(wal_flushes) == 3 && size_of(NOTE) > 0));
-        kill_process();
-        cut_power(round);
-        start();
-        survive_and_end();
-    }
-}
-
 /* A creation meets the closed state and the note of the start before. */
 static void test_a_power_cut_at_every_operation_of_a_later_creation(void **state)
 {
@@ -624,8 +589,7 @@ static void test_damage_before_the_last_record_is_refused(void **state)
     for (size_t record = 0; record < 3; record++) {
         for (size_t at = 0; at < WAL_HEAD_BYTES + 3 * WAL_EXTENT_BYTES; at++) {
             crash_with_two_generations();
-            flip(record < 2 ? ODD : EVEN,
-                 generation_position() + record % 2 * WAL_BLOCK_BYTES + at);
+            flip(record < 2 ? ODD : EVEN, WAL_BLOCK_BYTES + record % 2 * WAL_BLOCK_BYTES + at);
             assert_refused(record < 2 ? ODD : EVEN);
         }
     }
@@ -654,7 +618,7 @@ static void test_a_cut_or_exchanged_file_is_refused(void **state)
         produce(SMALL);
     }
     kill_process();
-    fake_file_put(ODD, fake_file(ODD, &size), generation_position() + (size_t)3 * WAL_BLOCK_BYTES);
+    fake_file_put(ODD, fake_file(ODD, &size), WAL_BLOCK_BYTES + (size_t)3 * WAL_BLOCK_BYTES);
     assert_refused(ODD);
     crash_with_two_generations();
     fake_file_put(EVEN, fake_file(ODD, &size), size_of(ODD));
@@ -674,6 +638,19 @@ static void test_one_slot_of_the_state_is_enough(void **state)
     flip(STATE, 0);
     flip(STATE, WAL_BLOCK_BYTES);
     assert_refused(STATE);
+}
+
+static void test_a_stream_of_version_1_is_replayed_or_refused(void **state)
+{
+    (void)state;
+    crash_with_two_generations();
+    make_version_1();
+    start();
+    survive_and_end();
+    crash_with_two_generations();
+    make_version_1();
+    flip(ODD, WAL_HEAD_BYTES);
+    assert_refused(ODD);
 }
 
 int main(void)
@@ -714,13 +691,8 @@ int main(void)
         cmocka_unit_test(test_a_missing_or_emptied_file_is_refused),
         cmocka_unit_test(test_a_cut_or_exchanged_file_is_refused),
         cmocka_unit_test(test_one_slot_of_the_state_is_enough),
-    };
-    const struct CMUnitTest upgrades[] = {
-        cmocka_unit_test(test_a_power_cut_at_every_operation_of_an_upgrade),
+        cmocka_unit_test(test_a_stream_of_version_1_is_replayed_or_refused),
     };
     fixture_silence_errors();
-    int failures = cmocka_run_group_tests_name("version 1", tests, NULL, NULL);
-    keeps_notes = true;
-    failures += cmocka_run_group_tests_name("version 2", tests, NULL, NULL);
-    return failures + cmocka_run_group_tests(upgrades, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -423,13 +423,15 @@ static void test_a_salvage_keeps_the_records_before_the_damage(void **state)
 {
     (void)state;
     for (int version = 1; version <= 2; version++) {
-        keeps_notes = version == 2;
         begin(WAL_DEFERRED_APPENDS_MIN);
         for (int i = 0; i < 3; i++) {
             produce(SMALL / 2);
         }
         uint64_t batch_bytes = log_size_bytes(shard.members[0].log) / 3;
         kill_process();
+        if (version == 1) {
+            make_version_1();
+        }
         flip(ODD, (size_t)version * WAL_BLOCK_BYTES + 100);
         assert_int_equal(replay(), -EBADMSG);
         assert_int_equal(salvage(), 0);
@@ -445,20 +447,22 @@ static void test_a_salvage_keeps_the_records_before_the_damage(void **state)
 static void test_version_1_salvages_no_generation_that_may_be_retired(void **state)
 {
     (void)state;
-    keeps_notes = false;
     crash_at(LATER_GENERATION, false);
-    keeps_notes = true;
     restore();
+    make_version_1();
     DESCRIBE("version 1");
     assert_int_equal(io_path_remove(STATE), 0);
     judge(false);
+    make_version_1();
     for (size_t i = 0; i < world.copies[4].count; i++) {
         if (strcmp(world.copies[4].files[i].path, STATE) == 0) {
             put(&world.copies[4].files[i], STATE);
+            make_state_version_1();
         }
     }
     assert_int_equal(replay(), -EBADMSG);
     judge(false);
+    make_version_1();
     flip(EVEN, 0);
     assert_int_equal(replay(), -EBADMSG);
     forget();
@@ -570,6 +574,5 @@ int main(void)
         cmocka_unit_test(test_a_torn_end_is_logged_with_its_bytes),
     };
     trace_install(keep_warning, NULL, TRACE_WARN);
-    keeps_notes = true;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include "fake_io.h"
 #include "log_fixture.h"
 
+#include "base/memory.h"
 #include "log/wal/wal.h"
 
 #include <setjmp.h>
@@ -17,7 +18,6 @@
 #include <cmocka.h>
 
 struct wal_shard shard;
-bool keeps_notes;
 
 static void failed(void *owner, int result)
 {
@@ -78,13 +78,35 @@ int replay(void)
     return log_wal_replay("/data", "groups", shard.error, sizeof shard.error);
 }
 
-void begin_wal(bool with_notes)
+void make_state_version_1(void)
 {
-    log_stream_begin_wal(shard.stream, &(struct log_wal_options){.directory = "/data",
-                                                                 .shard = 3,
-                                                                 .salt = ++shard.salt,
-                                                                 .keeps_notes = with_notes,
-                                                                 .failed = failed});
+    uint8_t content[WAL_STATE_BYTES] = {0};
+    struct wal_files files = {.directory = "/data", .shard = 3};
+    struct wal_state state;
+    assert_int_equal(wal_files_read_state(&files, &state), 0);
+    state.version = WAL_FORMAT_VERSION_1;
+    wal_slot_encode(content, &state);
+    wal_slot_encode(content + WAL_BLOCK_BYTES, &state);
+    fake_file_put(STATE, content, sizeof content);
+}
+
+static void remove_label_block(const char *path)
+{
+    size_t size = 0;
+    const uint8_t *data = fake_file(path, &size);
+    uint8_t *records = memory_allocate_zeroed(size);
+    memcpy(records, data + WAL_BLOCK_BYTES, size - WAL_BLOCK_BYTES);
+    fake_file_put(path, records, size);
+    memory_free(records);
+}
+
+void make_version_1(void)
+{
+    make_state_version_1();
+    remove_label_block(EVEN);
+    remove_label_block(ODD);
+    assert_int_equal(io_path_remove(NOTE), 0);
+    assert_int_equal(io_directory_sync("/data"), 0);
 }
 
 int salvage(void)
@@ -102,7 +124,9 @@ void start(void)
     shard.failure = 0;
     shard.stream = log_stream_new(fake_loop());
     fake_advance_ms(1);
-    begin_wal(keeps_notes);
+    const struct log_wal_options wal = {
+        .directory = "/data", .shard = 3, .salt = ++shard.salt, .failed = failed};
+    log_stream_begin_wal(shard.stream, &wal);
     for (size_t i = 0; i < shard.count; i++) {
         struct member *member = &shard.members[i];
         struct log_found found;

@@ -36,7 +36,6 @@ struct wal_shard {
     char error[512];
 };
 extern struct wal_shard shard;
-extern bool keeps_notes; /* for each start() */
 
 #define COUNTED(name) counter_read(&log_stream_stats(shard.stream)->name)
 
@@ -47,7 +46,9 @@ void elect(void);
 void produce(size_t bytes);
 int replay(void);
 int salvage(void);
-void begin_wal(bool with_notes);
+/* Rewrite the files of an ended process as version 1 had them: the state file alone, or all. */
+void make_state_version_1(void);
+void make_version_1(void);
 /* Replays, opens the logs, and checks that they have all that was acknowledged. */
 void start(void);
 void begin_empty(size_t count);

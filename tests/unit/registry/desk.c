@@ -9,7 +9,7 @@
 
 void desk_init(struct desk *desk, size_t bytes_max)
 {
-    *desk = (struct desk){.table = registry_table_new(bytes_max), .version = REGISTRY_CALL_VERSION};
+    *desk = (struct desk){.table = registry_table_new(bytes_max)};
     arena_init(&desk->arena, SIZE_MAX);
 }
 
@@ -52,7 +52,7 @@ static void commit(struct desk *desk, struct buf *buf)
 
 int desk_ask(struct desk *desk, request asked)
 {
-    struct registry_outcome outcome = registry_serve(desk->table, &asked, desk->version, 0);
+    struct registry_outcome outcome = registry_serve(desk->table, &asked, REGISTRY_CALL_VERSION, 0);
     for (struct buf *batch = outcome.batch; batch != NULL;
          batch = outcome.purges ? registry_purge(desk->table, asked.subject, 0) : NULL) {
         commit(desk, batch);
@@ -62,7 +62,7 @@ int desk_ask(struct desk *desk, request asked)
     desk->body = outcome.response;
     struct wire_cursor cursor;
     wire_cursor_init(&cursor, desk->body->data, desk->body->length_bytes, &desk->arena);
-    assert_true(call_registry_response_decode(&desk->response, desk->version, &cursor));
+    assert_true(call_registry_response_decode(&desk->response, REGISTRY_CALL_VERSION, &cursor));
     assert_int_equal(desk->response.code != REGISTRY_OK, desk->response.message.length > 0);
     return desk->response.code;
 }

@@ -23,7 +23,6 @@ struct desk {
     uint32_t log_count;
     uint32_t log_capacity;
     uint32_t batches;
-    int16_t version; /* of the requests */
 };
 
 #define S(text) wire_string_from(text)

@@ -461,7 +461,7 @@ static void a_user_leaves_room_for_the_next(void **state)
     assert_int_equal(fill_share(desk, "bob"), 4);
 }
 
-static void a_lower_level_stores_nothing_new(void **state)
+static void metadata_options_and_reserved_ids_can_be_restored(void **state)
 {
     struct desk source;
     struct desk *desk = &source;
@@ -476,16 +476,6 @@ static void a_lower_level_stores_nothing_new(void **state)
     EXPECT(OK, REGISTER, .subject = S("b"), .owner = S("ann"), .schema = desk_avro("2"));
     desk_check_replicas(desk, desk->log_count);
     desk = *state;
-    desk->version = 0;
-    EXPECT(NOT_PERMITTED, RESERVE_IDS, .id = 9);
-    for (int i = 0; i < 3; i++) {
-        EXPECT(NOT_PERMITTED, RESTORE, .records = &source.log[i], .records_count = 1);
-    }
-    EXPECT(OK, RESTORE, .records = &source.log[3], .records_count = 1);
-    struct buf *snapshot = registry_snapshot_write(desk->table);
-    assert_memory_equal(snapshot->data, "\0\0", 2);
-    buf_release(snapshot);
-    desk->version = REGISTRY_CALL_VERSION;
     EXPECT(OK, RESTORE, .records = source.log, .records_count = 4);
     desk_check_same(desk->table, source.table);
     desk_free(&source);
@@ -510,7 +500,7 @@ int main(void)
         TEST(a_restore_repeats_and_takes_no_id_of_another_schema),
         TEST(only_an_import_gives_a_reserved_id),
         TEST(a_user_leaves_room_for_the_next),
-        TEST(a_lower_level_stores_nothing_new),
+        TEST(metadata_options_and_reserved_ids_can_be_restored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

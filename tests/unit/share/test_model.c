@@ -116,13 +116,15 @@ static void compare(const struct play *play)
 static int64_t next_to_deliver(const struct play *play)
 {
     int64_t unfinished = 0;
+    int64_t letters = 0; /* so many archiving records take no room */
     for (int64_t offset = 0; offset < play->log_end; offset++) {
         const struct record *record = &play->records[offset];
         if (is_ready(play, record) ||
-            (record->fate == NEW && unfinished < play->window.rules.unfinished_max)) {
+            (record->fate == NEW && unfinished - letters < play->window.rules.unfinished_max)) {
             return offset;
         }
         unfinished += record->fate != FINISHED;
+        letters += record->fate == ARCHIVING && letters < SHARE_LETTERS_MAX;
     }
     return play->log_end;
 }
@@ -257,13 +259,36 @@ static void pass_time_or_leave(struct play *play)
     }
 }
 
+/* Writes the model as an old state, which has Kafka's batches and no locks.  test_stored_locks.c
+ * covers the states that leaders write today. */
+static void encode_batches(const struct play *play, struct wire_writer *writer)
+{
+    static const int8_t stored[] = {[AVAILABLE] = 0, [HELD] = 0, [ARCHIVING] = 3, [FINISHED] = 2};
+    struct share_snapshot_value_record_state_batch batches[OFFSETS];
+    share_state state = {.raft_group_id = 1,
+                         .start_offset = first_with(play, NEW, ARCHIVING),
+                         .state_batches = batches};
+    for (int64_t offset = state.start_offset; offset < first_with(play, NEW, NEW); offset++) {
+        const struct record *record = &play->records[offset];
+        int count = record->fate == FINISHED ? 0 : record->count - (record->fate == HELD);
+        if (stored[record->fate] != 0 || count > 0) {
+            batches[state.state_batches_count++] = (struct share_snapshot_value_record_state_batch){
+                .first_offset = offset,
+                .last_offset = offset,
+                .delivery_state = stored[record->fate],
+                .delivery_count = (int16_t)count};
+        }
+    }
+    share_state_encode(&state, writer);
+}
+
 /* Writes only when the version has moved, as a leader does. */
 static void save(struct play *play)
 {
     if (play->window.version != play->window.saved_version) {
         struct wire_writer writer;
         wire_writer_init(&writer, 0);
-        share_state_encode_window((share_state){.raft_group_id = 1}, &play->window, &writer);
+        encode_batches(play, &writer);
         buf_release(play->stored);
         play->stored = wire_writer_take(&writer);
         play->window.saved_version = play->window.version;

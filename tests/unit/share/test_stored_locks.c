@@ -268,8 +268,7 @@ static struct play *begin(uint64_t seed)
                                               .backoff_ms = 1000,
                                               .backoff_max_ms = INT32_MAX,
                                               .deferred_max = SHARE_DEFERRED_MAX,
-                                              .give_up = SHARE_GIVE_UP_WRITES_LETTER,
-                                              .stores_locks = true};
+                                              .give_up = SHARE_GIVE_UP_WRITES_LETTER};
     share_table_init(&play->table, SIZE_MAX);
     share_window_reset(&play->window, 0);
     buf_release(store(play, SHARE_STORE_LOAD));
@@ -396,7 +395,7 @@ static void test_a_state_that_names_an_offset_twice_is_refused(void **state)
 {
     (void)state;
     for (int64_t offset = 4; offset <= 6; offset++) {
-        struct share_window window = {.rules.stores_locks = true};
+        struct share_window window = {0};
         struct wire_writer writer;
         share_window_restore(&window, (struct share_range){.end_offset = 5});
         window.end_offset = 100;

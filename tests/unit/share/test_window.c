@@ -70,7 +70,10 @@ static void test_the_largest_state_is_bounded_and_can_be_read(void **state)
     share_state_encode_window((share_state){.raft_group_id = 1}, window, &writer);
     struct wire_bytes bytes = {writer.buf->data, (int32_t)writer.buf->length_bytes};
     assert_true(share_state_decode(&read, bytes, &arena));
-    assert_int_equal(read.state_batches_count, SHARE_UNFINISHED_MAX);
+    struct share_window restored = {.rules = window->rules};
+    assert_true(share_state_restore(&read, &restored));
+    assert_int_equal(restored.counts.unfinished, SHARE_UNFINISHED_MAX / 2);
+    share_window_free(&restored);
     arena_free(&arena);
     wire_writer_free(&writer);
 }

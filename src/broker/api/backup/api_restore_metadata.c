@@ -30,8 +30,7 @@ static void plan_item(struct metadata_write *write, uint32_t item, struct metada
         cluster_plan_restore_credentials(shard->metadata, body, secret, &plan->record,
                                          &plan->problem);
     } else if (body->next_producer_id > next_id) {
-        cluster_plan_skip_producer_ids(shard->metadata,
-                                       (uint64_t)(body->next_producer_id - next_id), &plan->record);
+        cluster_plan_skip_producer_ids((uint64_t)(body->next_producer_id - next_id), &plan->record);
     }
 }
 

@@ -12,7 +12,6 @@
 #include "broker/controller/metadata_write.h"
 #include "broker/ownership/archive_owner.h"
 #include "broker/state/broker_shard.h"
-#include "cluster/feature.h"
 #include "wire/claim_archive.h"
 
 static void plan_claim(struct metadata_write *write, uint32_t item, struct metadata_plan *plan)
@@ -23,11 +22,6 @@ static void plan_claim(struct metadata_write *write, uint32_t item, struct metad
     if (shard->store == NULL) {
         plan->problem = (struct cluster_problem){WIRE_ERROR_INVALID_CONFIG,
                                                  "the controller leader has no archive_url"};
-    } else if (cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) <
-               CLUSTER_LEVEL_OWNERSHIP) {
-        plan->problem =
-            (struct cluster_problem){WIRE_ERROR_UNSUPPORTED_VERSION,
-                                     "a claim needs feature level 9: run flotilla cluster upgrade"};
     } else if (!body->validate_only) {
         archive_owner_write_takeover(shard, &plan->record);
     }

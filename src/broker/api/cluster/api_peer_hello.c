@@ -38,11 +38,6 @@ static struct peer_guard_claim claim_of(const struct peer_hello_request *hello,
     return claim;
 }
 
-static bool asks_for_profile(const struct request *request)
-{
-    return wire_string_equal(request->client_id, PEER_PROFILE_CLIENT_ID);
-}
-
 static void respond_with_profile(struct request *request, const struct peer_hello_request *hello,
                                  enum wire_error error, const char *message)
 {
@@ -63,39 +58,14 @@ static void respond_with_profile(struct request *request, const struct peer_hell
     struct wire_writer body;
     wire_writer_init(&body, 64);
     peer_hello_response_encode(&response, request->version, &body);
-    if (asks_for_profile(request)) {
-        struct peer_profile profile;
-        peer_profile_own(shard, &profile);
-        struct witness caller = {hello->broker_id, hello->directory_id};
-        profile.generation = (int64_t)own_generation_for(&shard->broker->own_generations, &caller);
-        profile.caller_generation =
-            (int64_t)generations_find(&shard->generations, hello->broker_id, &hello->directory_id);
-        peer_profile_write(&profile, &body);
-    }
+    struct peer_profile profile;
+    peer_profile_own(shard, &profile);
+    struct witness caller = {hello->broker_id, hello->directory_id};
+    profile.generation = (int64_t)own_generation_for(&shard->broker->own_generations, &caller);
+    profile.caller_generation =
+        (int64_t)generations_find(&shard->generations, hello->broker_id, &hello->directory_id);
+    peer_profile_write(&profile, &body);
     request_respond(request, &body);
-}
-
-/* Returns false after refusing a build without profiles in a cluster above the first level.  Such a
- * build logs the message and ends.  Later builds find the level in the profile. */
-static bool admit_build(struct request *request, const struct peer_hello_request *hello,
-                        const struct io_stream *stream)
-{
-    struct peer_profile own;
-    if (asks_for_profile(request)) {
-        return true;
-    }
-    peer_profile_own(request->shard, &own);
-    int16_t level = own.features[CLUSTER_FEATURE_FLOTILLA].level;
-    if (level == CLUSTER_LEVEL_FIRST) {
-        return true;
-    }
-    char message[256];
-    peer_profile_explain_too_old(message, sizeof message,
-                                 cluster_feature_table[CLUSTER_FEATURE_FLOTILLA].name, level);
-    listener_report_unauthorized(request->shard, io_stream_peer_address(stream),
-                                 "its build is too old for the cluster's feature level", "");
-    respond_with_profile(request, hello, WIRE_ERROR_STALE_BROKER_EPOCH, message);
-    return false;
 }
 
 /* A displaced directory may not return while its successor runs, as on a new machine that has got
@@ -149,9 +119,6 @@ void api_peer_hello(struct request *request, struct peer_hello_request *hello)
         respond_with_profile(request, hello, cluster_directory_error(directory_verdict),
                              cluster_directory_text(directory_verdict));
         return; /* the sender closes the connection */
-    }
-    if (!admit_build(request, hello, stream)) {
-        return;
     }
     struct peer_identity peer = {
         .broker_id = hello->broker_id,

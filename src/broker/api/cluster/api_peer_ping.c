@@ -15,6 +15,7 @@
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_mesh.h"
+#include "broker/peer/peer_profile.h"
 #include "broker/state/broker_end.h"
 #include "broker/state/broker_process.h"
 #include "broker/state/data_age.h"
@@ -40,6 +41,12 @@ static uint32_t window_bytes(const struct broker *broker)
 
 void api_peer_ping(struct request *request, struct peer_ping_request *body)
 {
+    /* An older ping does not name the caller's directory.  The response would carry the generation
+     * of another witness, and the caller would later refuse this broker as an older copy. */
+    if (request->version < PEER_PING_VERSION_FLOOR) {
+        request_drop(request, "the caller's build is too old for a rolling upgrade");
+        return;
+    }
     struct witness caller = {request->peer_broker_id, body->directory_id};
     const struct own_generations *generations = &request->shard->broker->own_generations;
     if (body->heard_generation > (int64_t)own_generation_for(generations, &caller)) {

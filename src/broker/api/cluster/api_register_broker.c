@@ -13,7 +13,7 @@
  * A broker may bring a first administrator (first_admin.h).  The controller creates each such name
  * once in the life of the cluster, before the registration.
  *
- * The feature levels of a new cluster are committed before its first registration.
+ * The feature levels of a new cluster, or the floor of an old one, are committed first.
  *
  * Locality: shard 0.
  */
@@ -106,7 +106,6 @@ static void plan_step(struct metadata_write *write, uint32_t item, struct metada
     struct broker_write *registration = container_of(write, struct broker_write, write);
     const struct register_broker_request *body = registration->body;
     struct broker_shard *shard = write->request->shard;
-    int16_t levels[CLUSTER_FEATURES];
     (void)item;
     if (is_registered(shard, &registration->broker)) {
         return;
@@ -116,14 +115,9 @@ static void plan_step(struct metadata_write *write, uint32_t item, struct metada
                     cluster_directory_text(CLUSTER_DIRECTORY_LEFT));
         return;
     }
-    if (feature_levels_are_open(shard, &registration->broker)) {
-        if (!feature_levels_of_founders(shard, body->broker_id, levels)) {
-            return; /* the broker asks again */
-        }
-        if (cluster_features_write_raise(shard->metadata, levels, &plan->record)) {
-            registration->step = STEP_FEATURE_LEVELS;
-            return;
-        }
+    if (feature_levels_write_first(shard, &plan->record)) {
+        registration->step = STEP_FEATURE_LEVELS;
+        return;
     }
     cluster_plan_register_broker(shard->metadata, &registration->broker,
                                  &shard->config->founding_cluster_id, &plan->record,

@@ -12,16 +12,10 @@
 #include "base/trace.h"
 #include "broker/api/api.h"
 #include "broker/connection/client.h"
-#include "broker/controller/controller.h"
 #include "broker/controller/feature_levels.h"
 #include "broker/controller/metadata_write.h"
-#include "broker/peer/peer_link.h"
-#include "broker/peer/peer_profile.h"
 #include "broker/state/broker_shard.h"
 #include "wire/update_features.h"
-
-#include <inttypes.h>
-#include <stdio.h>
 
 #define UPDATES_MAX 64
 
@@ -79,23 +73,6 @@ static void respond(struct metadata_write *write)
     update_features_respond(write->request, &response);
 }
 
-/* Clients repeat a request after NOT_CONTROLLER, which is in vain while the leader is too old. */
-static void refuse_for_old_leader(struct metadata_write *write)
-{
-    struct request *request = write->request;
-    uint32_t leader = controller_leader(request->shard);
-    const struct peer_profile *profile = peer_link_profile(request->shard->links, leader);
-    if (profile != NULL && !peer_profile_serves(profile, UPDATE_FEATURES_TYPE, request->version)) {
-        char message[128];
-        snprintf(message, sizeof message,
-                 "broker %" PRIu32
-                 " is the controller and knows no feature levels; start it with a newer build",
-                 leader);
-        metadata_write_refuse(write, WIRE_ERROR_INVALID_UPDATE_VERSION,
-                              arena_copy_text(&request->arena, message));
-    }
-}
-
 void api_update_features(struct request *request, struct update_features_request *body)
 {
     static const struct metadata_write_type type = {
@@ -111,8 +88,6 @@ void api_update_features(struct request *request, struct update_features_request
     if (body->feature_updates_count > UPDATES_MAX) {
         metadata_write_refuse(write, WIRE_ERROR_INVALID_REQUEST,
                               "a request may name at most 64 features");
-    } else if (write->refusal.error == WIRE_ERROR_NONE && !controller_is_leader(request->shard)) {
-        refuse_for_old_leader(write);
     }
     write->validate_only = body->validate_only;
     write->awaits_brokers = true;

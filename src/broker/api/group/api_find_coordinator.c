@@ -91,14 +91,6 @@ static void find_coordinator(const struct find_work *work, struct wire_string ke
     uint64_t raft_group = coordinator_raft_group(shard, work->topic->id, key, &error);
     if (raft_group != 0) {
         find_leader(work->request, raft_group, found);
-    } else if (error == kind->missing_error &&
-               !internal_topic_is_enabled(shard->metadata, work->topic->id)) {
-        set_unavailable(found, WIRE_ERROR_UNSUPPORTED_VERSION, kind->level_message);
-        if (coordinator_may_log(shard, "level", work->topic->name)) {
-            trace_warn("a client needs %s, which the cluster's feature level does not "
-                       "allow: run `flotilla cluster upgrade`",
-                       kind->feature);
-        }
     } else {
         error = WIRE_ERROR_COORDINATOR_NOT_AVAILABLE; /* clients expect no other error here */
         set_unavailable(found, error, wire_error_text(error));
@@ -225,8 +217,7 @@ void api_find_coordinator(struct request *request, struct find_coordinator_reque
     work->keys = is_batch ? body->coordinator_keys : &body->key;
     work->key_count = is_batch ? body->coordinator_keys_count : 1;
     work->topic = internal_topic_of_coordinator(work->key_type);
-    bool is_served =
-        work->topic != NULL && internal_topic_is_enabled(request->shard->metadata, work->topic->id);
+    bool is_served = work->topic != NULL;
     if (is_served && topic_is_missing(request->shard, work->topic->name) &&
         may_see_a_key(work, coordinator_kinds[work->topic->id].key_target)) {
         create_topic(work);

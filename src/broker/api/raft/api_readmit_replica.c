@@ -75,7 +75,7 @@ static void readmit(struct broker_shard *shard, const void *data)
     if (view.leader != shard->broker_id) {
         return;
     }
-    bool has_lost_vote = member_has_lost_vote(shard, group, readmission->broker_id);
+    bool has_lost_vote = member_has_lost_vote(group, readmission->broker_id);
     if (view.membership_version <= partition->assignment_version &&
         next_role(&view, readmission, has_lost_vote, &next)) {
         replica_group_expect(group, readmission->broker_id, readmission->placement);

@@ -17,7 +17,6 @@
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "broker/validation/partition_schemas.h"
-#include "cluster/feature.h"
 #include "wire/produce.h"
 
 #define ZSTD_MIN_VERSION 7
@@ -165,13 +164,6 @@ static enum wire_error check_batch(struct produce_work *work, const struct clust
         work->request->version < ZSTD_MIN_VERSION) {
         item->message = "Zstandard needs Produce version 7 or later.";
         return WIRE_ERROR_UNSUPPORTED_COMPRESSION_TYPE;
-    }
-    if (wire_batch_is_transactional(&item->batch) &&
-        cluster_feature_level(work->request->shard->metadata, CLUSTER_FEATURE_FLOTILLA) <
-            CLUSTER_LEVEL_TRANSACTIONS) {
-        /* Retriable, because the producer's coordinator may have seen the upgrade first. */
-        item->message = "Transactions need flotilla.version 2: run `flotilla cluster upgrade`.";
-        return WIRE_ERROR_NOT_ENOUGH_REPLICAS;
     }
     if (wire_batch_is_log_append_time(&item->batch)) {
         /* The client copies batches of another broker.  The records get their own times back, so

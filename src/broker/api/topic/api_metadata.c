@@ -398,12 +398,6 @@ static bool may_create(const struct request *request, struct wire_string name)
            access_allows(request, ACCESS_NEW_TOPIC, name);
 }
 
-static bool needs_higher_level(const struct broker_shard *shard, struct wire_string name)
-{
-    const struct internal_topic *topic = internal_topic_find(name);
-    return topic != NULL && !internal_topic_is_enabled(shard->metadata, topic->id);
-}
-
 /* Lists the topics to create.  Returns false when there are none. */
 static bool plan_creation(struct metadata_work *work)
 {
@@ -412,7 +406,7 @@ static bool plan_creation(struct metadata_work *work)
     struct topic_creation *creation = &work->creation;
     for (int32_t i = 0; i < work->body->topics_count && creation->count < CREATIONS_MAX; i++) {
         const requested_topic *requested = &work->body->topics[i];
-        if (is_by_id(requested) || needs_higher_level(work->request->shard, requested->name) ||
+        if (is_by_id(requested) ||
             cluster_topic_name_error(requested->name.data, (size_t)requested->name.length) !=
                 NULL ||
             cluster_topic_find(metadata, requested->name.data, (size_t)requested->name.length) !=

@@ -195,11 +195,8 @@ static enum wire_error check_request(const struct request *request,
     if (body->transactional_id.length == 0) {
         return WIRE_ERROR_INVALID_REQUEST;
     }
-    /* A producer gets its id only at this level, so a lower one means that the metadata lags. */
-    bool is_ready =
-        request->shard->metadata_is_loaded &&
-        internal_topic_is_enabled(request->shard->metadata, INTERNAL_TOPIC_TRANSACTIONS);
-    return is_ready ? WIRE_ERROR_NONE : WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
+    return request->shard->metadata_is_loaded ? WIRE_ERROR_NONE
+                                              : WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS;
 }
 
 void api_txn_offset_commit(struct request *request, struct txn_offset_commit_request *body)

@@ -14,7 +14,6 @@
 #include "broker/partition/partition_markers.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
-#include "cluster/feature.h"
 #include "wire/write_txn_markers.h"
 
 #include <inttypes.h>
@@ -66,19 +65,6 @@ static uint64_t count_partitions(const struct write_txn_markers_request *body)
     return count;
 }
 
-static enum wire_error check_request(const struct request *request)
-{
-    const struct broker_shard *shard = request->shard;
-    enum wire_error denial = access_check_cluster(request);
-    if (denial != WIRE_ERROR_NONE ||
-        cluster_feature_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) >=
-            CLUSTER_LEVEL_TRANSACTIONS) {
-        return denial;
-    }
-    return shard->metadata_is_loaded ? WIRE_ERROR_UNSUPPORTED_VERSION
-                                     : WIRE_ERROR_NOT_LEADER_OR_FOLLOWER;
-}
-
 /* Fills the items of one marker, and returns the item after them. */
 static struct marker_item *fill_items(const struct request *request,
                                       const requested_marker *requested, enum wire_error refusal,
@@ -115,7 +101,7 @@ void api_write_txn_markers(struct request *request, struct write_txn_markers_req
     if (scatter == NULL) {
         return;
     }
-    enum wire_error refusal = check_request(request);
+    enum wire_error refusal = access_check_cluster(request);
     struct marker_item *item = scatter->items;
     for (int32_t i = 0; i < body->markers_count; i++) {
         item = fill_items(request, &body->markers[i], refusal, item);

@@ -14,7 +14,6 @@
 
 #define MS 1000000ull
 #define RETRY_MS_MAX 200
-#define REFUSED_PAUSE_MS 1000
 
 static void due(struct io_timer *timer)
 {
@@ -150,8 +149,6 @@ static bool found(struct actor *actor, int16_t version, struct wire_cursor *body
         actor_next(actor, actor->step, 0);
     } else if (actor_error_is_temporary(response.error_code)) {
         actor_retry(actor);
-    } else if (actor->pipeline->sim->swarm.has[SWARM_LEVEL_1]) {
-        actor_next(actor, actor->step, REFUSED_PAUSE_MS);
     } else {
         actor_reject(actor, response.error_code);
     }

@@ -50,12 +50,6 @@ static void refused(struct subscriber *subscriber, int16_t error)
     } else if (is_static && (error == WIRE_ERROR_UNRELEASED_INSTANCE_ID ||
                              error == WIRE_ERROR_FENCED_INSTANCE_ID)) {
         actor_next(actor, subscriber_begin_life, REFUSED_PAUSE_MS);
-    } else if (error == WIRE_ERROR_UNSUPPORTED_VERSION &&
-               actor->pipeline->sim->swarm.has[SWARM_LEVEL_1] && subscriber->identity.epoch == 0) {
-        subscriber->is_classic = true;
-        subscriber->identity.id[0] = 0;
-        subscriber->identity.instance = NULL;
-        actor_next(actor, subscriber_classic_join, 0);
     } else {
         actor_reject(actor, error);
     }

@@ -5,7 +5,7 @@
 #include "../../../../../src/cluster/internal_topic_table.h"
 
 /* clang-format off */
-INTERNAL_TOPIC(INTERNAL_TOPIC_TOYS, "__toys", 2, 0, toy_machine,
+INTERNAL_TOPIC(INTERNAL_TOPIC_TOYS, "__toys", 2, toy_machine,
                .partitions = CONFIG_FIELD(default_partitions),
                .replicas = CONFIG_FIELD(default_replication_factor),
                .configs = CONFIGS(CONFIG("retention.ms", "-1")),
