@@ -93,6 +93,33 @@ static enum wire_error check_assignment(const struct request *request,
     return error;
 }
 
+void group_describe_send(struct request *request, const struct group_describe *asked,
+                         const struct coordinator_operation *operation,
+                         void (*respond)(struct scatter *scatter))
+{
+    struct group_describe *describe = request_allocate(request, 1, sizeof *describe);
+    if (describe == NULL) {
+        return;
+    }
+    *describe = *asked;
+    struct group_view_item *items =
+        scatter_init(&describe->scatter, request, (uint64_t)asked->id_count, sizeof *items);
+    if (items == NULL) {
+        return;
+    }
+    for (int32_t i = 0; i < asked->id_count; i++) {
+        items[i].item.key = asked->ids[i];
+        items[i].item.head.error = asked->feature_error;
+        if (asked->feature_error == WIRE_ERROR_UNSUPPORTED_VERSION) {
+            items[i].view.error_message = asked->feature_message;
+        } else if (asked->ids[i].length == 0) {
+            items[i].item.head.error = WIRE_ERROR_INVALID_GROUP_ID;
+        }
+    }
+    coordinator_items_route(&describe->scatter, sizeof *items, operation->topic);
+    scatter_send(&describe->scatter, &operation->scatter, respond);
+}
+
 void group_view_check_topics(const struct request *request, struct coordinator_item *item,
                              struct modern_group_view *view)
 {

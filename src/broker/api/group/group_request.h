@@ -27,6 +27,25 @@ void group_member_done(struct coordinator_item *item, enum wire_error error);
 struct wire_string group_member_host(const struct request *request,
                                      char text[IO_ADDRESS_TEXT_SIZE]);
 
+/* A ConsumerGroupDescribe or ShareGroupDescribe.  The items of its scatter are group_view_items. */
+struct group_describe {
+    const struct wire_string *ids;
+    int32_t id_count;
+    bool wants_operations;
+    enum wire_error feature_error;
+    const char *feature_message; /* for UNSUPPORTED_VERSION */
+    struct scatter scatter;
+};
+
+struct group_view_item {
+    struct coordinator_item item; /* first */
+    struct modern_group_view view;
+};
+
+/* Copies `asked` into the request's arena, and sends an item for each id to its coordinator. */
+void group_describe_send(struct request *request, const struct group_describe *asked,
+                         const struct coordinator_operation *operation,
+                         void (*respond)(struct scatter *scatter));
 /* Gives the item an error when the client may not describe a topic that the members read. */
 void group_view_check_topics(const struct request *request, struct coordinator_item *item,
                              struct modern_group_view *view);

@@ -16,16 +16,6 @@ typedef struct share_group_describe_response_described_group described_group;
 typedef struct share_group_describe_response_member described_member;
 typedef struct share_group_describe_response_topic_partitions described_topic;
 
-struct group_item {
-    struct coordinator_item item; /* first */
-    struct modern_group_view view;
-};
-
-struct describe_work {
-    struct scatter scatter;
-    bool wants_operations;
-};
-
 /* ---- The response; functions that describe return false when the arena is exhausted ---- */
 
 static bool describe_assignment(struct arena *arena, const struct modern_assignment *assignment,
@@ -58,7 +48,8 @@ static bool describe_member(struct arena *arena, const struct modern_member_view
     return describe_assignment(arena, &member->assignment, &described->assignment);
 }
 
-static bool describe_group(struct arena *arena, struct group_item *from, described_group *described)
+static bool describe_group(struct arena *arena, struct group_view_item *from,
+                           described_group *described)
 {
     const struct modern_group_view *view = &from->view;
     share_group_describe_response_described_group_init(described);
@@ -86,7 +77,7 @@ static bool describe_group(struct arena *arena, struct group_item *from, describ
 static void respond(struct scatter *scatter)
 {
     struct request *request = scatter->request;
-    struct group_item *items = scatter->items;
+    struct group_view_item *items = scatter->items;
     struct share_group_describe_response response = {0};
     response.groups = request_allocate(request, scatter->count, sizeof *response.groups);
     if (response.groups == NULL) {
@@ -102,7 +93,7 @@ static void respond(struct scatter *scatter)
             request_drop_over_budget(request);
             return;
         }
-        if (container_of(scatter, struct describe_work, scatter)->wants_operations &&
+        if (container_of(scatter, struct group_describe, scatter)->wants_operations &&
             group->error_code == WIRE_ERROR_NONE) {
             group->authorized_operations = access_group_operations(request, group->group_id);
         }
@@ -114,7 +105,7 @@ static void respond(struct scatter *scatter)
 
 static void perform(struct coordinator_item *item, void *table)
 {
-    struct modern_group_view *view = &container_of(item, struct group_item, item)->view;
+    struct modern_group_view *view = &container_of(item, struct group_view_item, item)->view;
     coordinator_item_done(item,
                           share_describe(table, item->key, coordinator_item_arena(item), view));
 }
@@ -123,25 +114,12 @@ void api_share_group_describe(struct request *request, struct share_group_descri
 {
     static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform,
                                                            .confirms_first = true};
-    struct describe_work *work = request_allocate(request, 1, sizeof *work);
-    struct group_item *items =
-        work != NULL
-            ? scatter_init(&work->scatter, request, (uint64_t)body->group_ids_count, sizeof *items)
-            : NULL;
-    if (items == NULL) {
-        return;
-    }
-    enum wire_error error = share_host_check_feature(request->shard);
-    for (int32_t i = 0; i < body->group_ids_count; i++) {
-        items[i].item.key = body->group_ids[i];
-        items[i].item.head.error = error;
-        if (error == WIRE_ERROR_UNSUPPORTED_VERSION) {
-            items[i].view.error_message = share_host_explain(error);
-        } else if (body->group_ids[i].length == 0) {
-            items[i].item.head.error = WIRE_ERROR_INVALID_GROUP_ID;
-        }
-    }
-    work->wants_operations = body->include_authorized_operations;
-    coordinator_items_route(&work->scatter, sizeof *items, operation.topic);
-    scatter_send(&work->scatter, &operation.scatter, respond);
+    const struct group_describe asked = {
+        .ids = body->group_ids,
+        .id_count = body->group_ids_count,
+        .wants_operations = body->include_authorized_operations,
+        .feature_error = share_host_check_feature(request->shard),
+        .feature_message = share_host_explain(WIRE_ERROR_UNSUPPORTED_VERSION),
+    };
+    group_describe_send(request, &asked, &operation, respond);
 }
