@@ -128,7 +128,7 @@ const char *cluster_directory_text(enum cluster_directory_verdict verdict)
                "one, and delete neither before you have read \"A disk comes back\" in "
                "docs/operating/EMERGENCIES.md";
     case CLUSTER_DIRECTORY_LOST:
-        return "this data directory was given up for lost, and the cluster went on without it; "
+        return "this data directory was declared lost, and the cluster went on without it; "
                "move it aside, because it may hold records that the cluster lacks, and start the "
                "broker with a new one (flotillad --init)";
     case CLUSTER_DIRECTORY_DISPLACED:

@@ -30,7 +30,7 @@ const struct topic_config_row group_config_rows[GROUP_CONFIG_KEYS] = {
      "30000", 1, INT32_MAX, "", true,
      "Time that a share consumer may hold a record before another one gets it."},
     {"share.delivery.count.limit", "group.share.delivery.count.limit", TOPIC_CONFIG_INT, "5", 1,
-     INT16_MAX, "", true, "Deliveries of a record after which the share group gives it up."},
+     INT16_MAX, "", true, "Deliveries of a record after which the share group abandons it."},
     {"share.partition.max.record.locks", "group.share.partition.max.record.locks", TOPIC_CONFIG_INT,
      "2000", 1, INT32_MAX, "", true, "Unfinished records that the group may have in a partition."},
     {"share.renew.acknowledge.enable", "", TOPIC_CONFIG_BOOLEAN, "true", 0, 1, "", true,
@@ -55,7 +55,7 @@ const struct topic_config_row group_config_rows[GROUP_CONFIG_KEYS] = {
     {"streams.num.standby.replicas", "group.streams.num.standby.replicas", TOPIC_CONFIG_INT, "0", 0,
      INT32_MAX, "", true, "Standby tasks for each stateful task."},
     {"errors.deadletterqueue.topic.name", "", TOPIC_CONFIG_STRING, "", 0, 0, "", true,
-     "Topic for the records that the share group rejects or gives up; empty: none."},
+     "Topic for the records that the share group abandons; empty: none."},
     {"share.auto.offset.reset", "", TOPIC_CONFIG_STRING, "latest", 0, 0, "", true,
      "Where the share group begins in a new partition: latest, earliest, by_duration:PT1H, or "
      "by_timestamp: with milliseconds since 1970. Any other config of a share group sets the last "

@@ -98,7 +98,7 @@ void cluster_plan_give_up_directory(const struct cluster_metadata *metadata, uin
     }
     if (uuid_is_zero(&broker->directory.id)) {
         plan_refuse(problem, WIRE_ERROR_INVALID_REQUEST,
-                    "broker %u has no data directory that could be given up", broker_id);
+                    "broker %u has no data directory that could be invalidated", broker_id);
         return;
     }
     struct directory_given_up_record given_up = {.broker_id = broker_id,

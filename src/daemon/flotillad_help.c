@@ -145,7 +145,7 @@ static void print_manual(void)
               "A new start may help.");
     roff_item("2", NULL, "The broker refused to start, --check found a fault, or --init failed.");
     roff_item("3", NULL,
-              "The broker has given up: every new start would end the same way. The log says what "
+              "The broker cannot go on: every new start would end the same way. The log says what "
               "to do.");
     roff_section("FILES");
     roff_item(CONFIG_SERVICE_PATH, NULL, "The config of the service.");

@@ -320,7 +320,7 @@ static const struct known_fault known_faults[] = {
      IO_STORE_REFUSED, "the bucket is in another region: correct region and endpoint"},
     {" BadDigest InvalidDigest IncompleteBody ", IO_STORE_RETRIABLE,
      "the content was damaged on its way"},
-    {" RequestTimeout OperationAborted ", IO_STORE_RETRIABLE, "the server gave the request up"},
+    {" RequestTimeout OperationAborted ", IO_STORE_RETRIABLE, "the server aborted the request"},
 };
 
 static bool is_among(const char *code, const char *codes)

@@ -63,7 +63,7 @@ static void finish(struct replica_group *group, struct replica_transfer *transfe
     uint32_t node_id = transfer->node_id;
     uint64_t index = transfer->snapshot.place.log_index;
     trace_info("group %llu: snapshot for broker %u %s", (unsigned long long)group->id, node_id,
-               success ? "was installed" : "was given up");
+               success ? "was installed" : "was not installed");
     end(transfer);
     raft_snapshot_sent(group->raft, node_id, index, success);
     replica_group_touched(group);

@@ -117,7 +117,7 @@ CONSUMER_PROTOCOL_CHECKS = {
 
 SHARE_CHECKS = {
     "share_work": "three workers on two partitions accept each job once",
-    "share_retry": "a released job comes again with a higher count; given-up and rejected jobs become dead letters",
+    "share_retry": "a released job comes again with a higher count; abandoned jobs become dead letters",
     "share_handover": "the job of a killed worker goes to another",
     "share_committed": "with read_committed a worker gets no aborted job",
     "share_delayed": "200 delayed jobs that fall due together run once each, one at a time on all four workers",

@@ -400,7 +400,7 @@ static const struct metric_row rows[] = {
     BROKER("flotilla_share_dead_letters_total", "", "counter", share.dead_letters,
            "Records that share groups have written to their dead-letter topics."),
     BROKER("flotilla_share_dropped_records_total", "reason=\"given_up\"", "counter", share.dropped,
-           "Records that ended neither accepted nor as dead letters: given up by a group with "
+           "Records that ended neither accepted nor as dead letters: abandoned by a group with "
            "share.give.up.action=drop, deleted by retention or DeleteRecords, or removed by "
            "compaction."),
     BROKER("flotilla_share_dropped_records_total", "reason=\"deleted\"", "counter", share.overtaken,

@@ -158,9 +158,9 @@ static const struct view_metric {
     [QUEUE_RETRYING] = {OF_READINGS, "flotilla_queue_retrying_records", "gauge",
                         "Waiting jobs that have had an attempt, and will get another."},
     [QUEUE_ARCHIVING] = {OF_READINGS, "flotilla_queue_archiving_records", "gauge",
-                         "Waiting jobs that are given up, and wait for the dead-letter topic."},
+                         "Abandoned jobs that wait for the dead-letter topic."},
     [QUEUE_PARKED] = {OF_READINGS, "flotilla_queue_parked_records", "gauge",
-                      "Jobs that are given up, and wait for flotilla queue redrive."},
+                      "Abandoned jobs that wait for flotilla queue redrive."},
     [QUEUE_GRACE_LEFT] = {OF_READINGS, "flotilla_queue_retention_grace_seconds", "gauge",
                           "Time until retention drops unfinished jobs that are past the topic's "
                           "limits; absent without such jobs."},

@@ -141,7 +141,7 @@ static const struct config_row rows[] = {
     UINT("oauth_clock_skew_ms", oauth_clock_skew_ms, "30000", 0, 3600000, "",
          "Time by which the clocks of issuer and broker may differ."),
     WORD("sandbox", sandbox, sandboxes, "basic", "",
-         "Privileges that the process gives up (docs/operating/security/sandbox.md). basic: no new "
+         "Privileges that the process drops (docs/operating/security/sandbox.md). basic: no new "
          "privileges, no programs started, no core dumps of secrets. strict: also only the "
          "configured files and known system calls."),
     TEXT("run_as", run_as, "", "",
@@ -312,7 +312,7 @@ static const struct config_row rows[] = {
          "Highest share.record.lock.duration.ms that a group's config may set."),
     UINT("group_share_delivery_count_limit", share_deliveries.fallback, "5", 1, INT16_MAX,
          "group.share.delivery.count.limit",
-         "Deliveries of a record after which a share group gives it up."),
+         "Deliveries of a record after which a share group abandons it."),
     UINT("group_share_min_delivery_count_limit", share_deliveries.min, "2", 1, INT16_MAX,
          "group.share.min.delivery.count.limit",
          "Lowest share.delivery.count.limit that a group's config may set."),

@@ -139,7 +139,7 @@ static void write_done(struct io_work *work)
     struct given_up_keeper *keeper = keeping->keeper;
     keeper->is_writing = false;
     if (keeping->result != 0) {
-        broker_abandon("cannot write the list of given-up data directories");
+        broker_abandon("cannot write the list of invalidated data directories");
     }
     if (keeper->written != NULL) {
         buf_release(keeper->written);

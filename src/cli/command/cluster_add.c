@@ -239,7 +239,7 @@ const struct tool_command command_cluster_add = {
         "The moves are those of flotilla cluster balance --apply, so explicit assignments stay.",
     .options = TOOL_OPTIONS(
         {"--no-move", 0, NULL, "only wait until the broker has joined"},
-        {"--patience-ms", 0, "N", "give up when no replica arrives for so long (default 600000)"}),
+        {"--patience-ms", 0, "N", "fail when no replica arrives for so long (default 600000)"}),
     .examples = TOOL_EXAMPLES("flotilla cluster add 4"),
     .positionals_max = 1,
     .run = run_cluster_add,

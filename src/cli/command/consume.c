@@ -200,7 +200,7 @@ static int check_group(const struct tool_options *options, struct position start
 }
 
 /* A pipe and -o json get the stored bytes unless --decode is given, so a profile that gains a
- * registry changes no script and no backup. */
+ * registry changes no script and no export. */
 static bool begin_decoding(const struct tool_options *options, struct consumption *consumption)
 {
     consumption->codec.is_readable = tool_has_flag(options, "--readable");

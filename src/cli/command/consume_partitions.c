@@ -3,7 +3,7 @@
  * consume_partitions.c -- reads a range of each chosen partition, without a group.
  *
  * A command that exits reads up to the ends that the partitions had at its start.  The command
- * fails when a partition stops short of its end, so a backup is either whole or reported.  A
+ * fails when a partition stops short of its end, so an export is either whole or reported.  A
  * command that follows goes on at the oldest record when retention has overtaken it.
  *
  * Committed records may lie behind an open transaction, so such a command waits for its end.  Only

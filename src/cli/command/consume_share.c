@@ -66,7 +66,7 @@ int consume_share(struct consumption *consumption, struct admin_client *admin)
         .context = consumption,
     };
     if (reading.outcome == SHARE_RELEASE) {
-        tool_fail("warning: each release uses up an attempt, and the queue gives a message up "
+        tool_fail("warning: each release uses up an attempt, and the queue abandons a message "
                   "after the last; flotilla queue peek costs none");
     }
     progress_catch_interrupts();

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * produce.c -- flotilla produce: sends lines, a whole file, or the records of a backup.
+ * produce.c -- flotilla produce: sends lines, a whole file, or the output of consume -o json.
  *
  * The command succeeds only if all input was read and every message was acknowledged.
  */
@@ -103,9 +103,9 @@ static int send_texts(struct production *production)
     if (production->input == INPUT_LINES) {
         while (line_reader_next(&production->reader, &text)) {
             if (production->reader.number == 1 && !tool_has_flag(production->options, "--input") &&
-                message_json_is_backup(text)) {
-                tool_fail("the input looks like a backup, but each line is sent as a value; "
-                          "--input json restores it");
+                message_json_is_exported(text)) {
+                tool_fail("the input looks like the output of consume -o json, but each line is "
+                          "sent as a value; --input json restores it");
             }
             const char *problem = is_gap(production, text) ? NULL : send_text(production, text);
             if (problem != NULL) {
@@ -134,7 +134,7 @@ static int read_record(struct production *production, struct line line, struct m
     if (!production->has_noted_loss && message_json_lacks_bytes(message)) {
         production->has_noted_loss = true;
         fail_line(production, "the text \"(not UTF-8)\" is sent as it is: an earlier release wrote "
-                              "it in place of binary keys and values, which the backup has lost");
+                              "it in place of binary keys and values, which the file has lost");
     }
     message->topic = model->topic != NULL ? model->topic : message->topic;
     if (production->drops_partitions) {
@@ -168,7 +168,7 @@ static int check_partitions(const struct admin_client *admin, const char *name, 
                      topic != NULL ? "--total" : "-p", needed);
 }
 
-/* Reads a file once without sending, so that a damaged backup leaves nothing half restored. */
+/* Reads a file once without sending, so that a damaged file leaves nothing half restored. */
 static int check_records(struct production *production, const struct admin_client *admin)
 {
     json_t *needs = json_object(); /* the number of partitions, by topic */
@@ -492,7 +492,7 @@ const struct tool_command command_produce = {
     .group = "produce",
     .name = "",
     .usage = "TOPIC",
-    .text = "Sends lines, a whole file, or a backup as messages.",
+    .text = "Sends lines, a whole file, or records in JSON as messages.",
     .details = "-i json restores the output of consume -o json; without TOPIC, each record\n"
                "returns to its own topic.  If Java's clients write the topic too, add\n"
                "--partitioner murmur2, so that a key goes to the same partition.\n"

@@ -295,8 +295,9 @@ const struct tool_command command_queue_peek = {
     .name = "peek",
     .usage = "QUEUE",
     .text = "Shows the unfinished messages of a queue, and costs them no attempt.",
-    .details = "A message is waiting, held by a worker, retrying, parked, or given-up until its\n"
-               "dead letter is written.  -o json prints whole messages, one a line.",
+    .details = "A message is waiting, held by a worker, retrying, or abandoned.  An abandoned\n"
+               "one shows as parked, or as given-up until its dead letter is written.\n"
+               "-o json prints whole messages, one a line.",
     .options =
         TOOL_OPTIONS({"--count", 'n', "N", "stop after N messages (default 100)"},
                      {"--parked", 0, NULL, "show only the messages that a redrive would release"},

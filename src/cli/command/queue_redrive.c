@@ -78,7 +78,7 @@ const struct tool_command command_queue_redrive = {
     .name = "redrive",
     .usage = "QUEUE",
     .text = "Gives a queue's parked messages or dead letters new attempts.",
-    .details = "A queue without a dead-letter topic parks the messages that it gives up.  They\n"
+    .details = "A queue without a dead-letter topic parks the messages that it abandons.  They\n"
                "are released in place, also while workers run.\n"
                "Dead letters go back to their partitions as new messages, which other readers\n"
                "get too.  Each goes back once: the consumer group QUEUE.redrive keeps the place.",

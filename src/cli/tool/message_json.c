@@ -244,7 +244,7 @@ bool message_from_json(struct message *message, struct line line, struct arena *
     return is_good;
 }
 
-bool message_json_is_backup(struct line line)
+bool message_json_is_exported(struct line line)
 {
     static const char start[] = "{\"partition\":";
     json_t *row = json_loadb(line.data, line.length, JSON_ALLOW_NUL, NULL);
@@ -257,10 +257,10 @@ bool message_json_is_backup(struct line line)
     bool has_rest = json_object_get(row, "topic") != NULL &&
                     json_object_get(row, "timestamp") != NULL &&
                     json_is_array(json_object_get(row, "headers"));
-    bool is_backup =
+    bool is_exported =
         (has_place || has_rest) && has_field(row, key_field) && has_field(row, value_field);
     json_decref(row);
-    return is_backup;
+    return is_exported;
 }
 
 static bool is_placeholder(struct message_bytes bytes)

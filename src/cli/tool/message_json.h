@@ -23,7 +23,7 @@ bool message_from_json(struct message *message, struct line line, struct arena *
                        char error[MESSAGE_ERROR_BYTES]);
 /* Returns whether a text looks like one of message_to_json(), even a damaged one, or one without
  * partition and offset. */
-bool message_json_is_backup(struct line line);
+bool message_json_is_exported(struct line line);
 /* Returns whether a record comes from a release that wrote no timestamp, and a placeholder alone
  * for bytes that are not UTF-8. */
 bool message_json_lacks_bytes(const struct message *message);

@@ -193,7 +193,7 @@ static bool check_epoch(struct beat *beat)
     }
     return has_lost_response ||
            refuse(request, WIRE_ERROR_FENCED_MEMBER_EPOCH,
-                  "The member has another epoch. Give up all partitions and join again.");
+                  "The member has another epoch. Revoke all partitions and join again.");
 }
 
 /* ---- The pattern ---- */

@@ -39,7 +39,7 @@ static const char *reason_to_expel(const struct modern_member *member, int64_t n
     if (member->rebalance_deadline_ms <= now_ms) {
         return modern_member_is_classic(member)
                    ? "it did not join and sync within its rebalance timeout"
-                   : "it did not give up partitions within its rebalance timeout";
+                   : "it did not revoke partitions within its rebalance timeout";
     }
     return NULL;
 }

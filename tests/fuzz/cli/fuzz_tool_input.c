@@ -42,7 +42,7 @@ static void try_record(struct line line, struct arena *arena)
     json_t *row = message_to_json(&first, arena);
     char *text = json_dumps(row, JSON_COMPACT);
     line = (struct line){text, strlen(text)};
-    ensure(message_json_is_backup(line) && message_from_json(&second, line, arena, error));
+    ensure(message_json_is_exported(line) && message_from_json(&second, line, arena, error));
     ensure(first.partition == second.partition && first.timestamp_ms == second.timestamp_ms &&
            first.header_count == second.header_count);
     ensure_same(first.key, second.key);

@@ -125,7 +125,7 @@ def test_a_recovery_needs_every_broker_running_or_declared_lost(learner_ahead):
     assert refused.returncode == 1 and "broker 4 does not respond" in refused.stderr
     assert not first.log_has("An operator has declared")
     recover(learner_ahead, 1, "2,3,4", "--yes")
-    assert first.log_has("The data directory of broker 4 is given up")
+    assert first.log_has("The data directory of broker 4 is declared lost")
 
 
 @pytest.mark.slow
@@ -243,7 +243,7 @@ def test_lost_brokers_that_return_with_their_old_disks_are_refused(three):
         broker.start()
     for broker in old:
         assert broker.ended() == 3
-        assert "this data directory was given up for lost" in broker.log()
+        assert "this data directory was declared lost" in broker.log()
     assert sorted(consume(three)) == sorted(MESSAGES + later)
 
     for broker in old:
@@ -265,7 +265,7 @@ def test_lost_brokers_that_return_together_take_nothing_back(three):
     three.brokers[1].start()
     for broker in old:
         assert broker.ended() == 3
-        assert "this data directory was given up for lost" in broker.log()
+        assert "this data directory was declared lost" in broker.log()
     assert sorted(consume(three)) == sorted(MESSAGES + later)
 
 

@@ -114,11 +114,10 @@ static void plan_give_up(struct metadata_write *write, uint32_t item, struct met
     }
     cluster_plan_give_up_directory(shard->metadata, broker_id, &plan->record, &problem);
     if (problem.error != WIRE_ERROR_NONE) {
-        trace_info("No data directory to give up: %s", problem.message);
+        trace_info("No data directory to invalidate: %s", problem.message);
         return;
     }
-    trace_warn("The data directory of broker %" PRIu32
-               " is given up for lost, and refused from now on",
+    trace_warn("The data directory of broker %" PRIu32 " is declared lost, and refused from now on",
                broker_id);
 }
 
