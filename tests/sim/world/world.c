@@ -146,7 +146,8 @@ void lines_free(struct sim_log *log)
 
 static void print_line(FILE *file, const struct sim_host *host, uint64_t at_ns, const char *text)
 {
-    fprintf(file, "%6" PRIu64 ".%06" PRIu64 " ", at_ns / NS_PER_S, at_ns / NS_PER_US % 1000000);
+    fprintf(file, "%6" PRIu64 ".%06" PRIu64 " ", at_ns / NS_PER_S,
+            (uint64_t)(at_ns / NS_PER_US % 1000000));
     if (host != NULL) {
         fprintf(file, "host=%u ", host->number);
     }
@@ -262,7 +263,8 @@ void sim_world_fail(struct sim_world *world, const char *format, ...)
         snprintf(where, sizeof where, " on host %u", world->host->number);
     }
     snprintf(world->failure, sizeof world->failure, "at %" PRIu64 ".%06" PRIu64 " s%s: %s",
-             world->now_ns / NS_PER_S, world->now_ns / NS_PER_US % 1000000, where, text);
+             world->now_ns / NS_PER_S, (uint64_t)(world->now_ns / NS_PER_US % 1000000), where,
+             text);
     lines_add(world, NULL, world->failure);
 }
 
