@@ -18,13 +18,14 @@ struct replica {
     uint32_t from;
 };
 
-static uint32_t count_beside(const struct replica *replica, uint32_t broker)
+/* Returns how many replicas of the partition are in the rack of this broker. */
+static uint32_t count_in_rack_of(const struct replica *replica, uint32_t broker)
 {
     return layout_count_in_rack(replica->layout, replica->partition,
                                 replica->layout->brokers[broker].rack);
 }
 
-static bool runs(const struct layout_broker *broker)
+static bool is_running(const struct layout_broker *broker)
 {
     return broker->given->state < BALANCE_BROKER_DOWN;
 }
@@ -37,7 +38,10 @@ static bool can_take(const struct replica *replica, uint32_t to, int64_t percent
 
 /* ---- The goals: which replicas must move, and which brokers may take them ---- */
 
-static bool holds_up_leaver(const struct replica *replica)
+/* Returns true for a replica on a leaving broker.  Also returns true for a replica that a move off
+ * a leaving broker adds on a broker that is now long down.  Such a move would never end, so the
+ * leaving broker could never go. */
+static bool blocks_decommission(const struct replica *replica)
 {
     const struct layout_broker *broker = &replica->layout->brokers[replica->from];
     const struct balance_partition *given = replica->partition->given;
@@ -50,20 +54,20 @@ static bool holds_up_leaver(const struct replica *replica)
     return broker->given->is_leaving;
 }
 
-static bool stays(const struct replica *replica, uint32_t to)
+static bool is_running_and_staying(const struct replica *replica, uint32_t to)
 {
     const struct layout_broker *broker = &replica->layout->brokers[to];
-    return runs(broker) && !broker->given->is_leaving;
+    return is_running(broker) && !broker->given->is_leaving;
 }
 
 static bool shares_rack(const struct replica *replica)
 {
-    return replica->partition->is_free && count_beside(replica, replica->from) > 1;
+    return replica->partition->is_free && count_in_rack_of(replica, replica->from) > 1;
 }
 
 static bool is_in_emptier_rack(const struct replica *replica, uint32_t to)
 {
-    return count_beside(replica, to) + 1 < count_beside(replica, replica->from) &&
+    return count_in_rack_of(replica, to) + 1 < count_in_rack_of(replica, replica->from) &&
            can_take(replica, to, DISK_PERCENT_FOR_REPAIR);
 }
 
@@ -76,7 +80,7 @@ static bool is_on_dead_broker(const struct replica *replica)
 static bool gives_rack_no_majority(const struct replica *replica, uint32_t to)
 {
     return (layout_keeps_racks(replica->layout, replica->partition, replica->from, to) ||
-            2 * (count_beside(replica, to) + 1) < replica->partition->replicas.count) &&
+            2 * (count_in_rack_of(replica, to) + 1) < replica->partition->replicas.count) &&
            can_take(replica, to, DISK_PERCENT_FOR_REPAIR);
 }
 
@@ -124,7 +128,7 @@ static const struct {
     bool (*must_move)(const struct replica *replica);
     bool (*may_take)(const struct replica *replica, uint32_t to);
 } goals[] = {
-    [BALANCE_LEAVING] = {holds_up_leaver, stays},
+    [BALANCE_LEAVING] = {blocks_decommission, is_running_and_staying},
     [BALANCE_RACKS] = {shares_rack, is_in_emptier_rack},
     [BALANCE_DEAD] = {is_on_dead_broker, gives_rack_no_majority},
     [BALANCE_DISK] = {is_on_filling_disk, has_emptier_disk},
@@ -144,7 +148,7 @@ static struct rank rank_of(const struct replica *replica, uint32_t to)
     const struct layout_broker *broker = &layout->brokers[to];
     const struct tally *tally = &broker->tallies[LAYER_REPLICAS];
     int64_t beside =
-        count_beside(replica, to) - (broker->rack == layout->brokers[replica->from].rack);
+        count_in_rack_of(replica, to) - (broker->rack == layout->brokers[replica->from].rack);
     return (struct rank){{!layout_has_room(layout, replica->partition, to, 100),
                           2 * beside + (broker->given->state == BALANCE_BROKER_UNFIT),
                           !layout_has_room(layout, replica->partition, to, DISK_FILLS_PERCENT),
@@ -160,11 +164,13 @@ static bool is_better(const struct rank *one, const struct rank *other)
     return one->keys[i] < other->keys[i];
 }
 
-/* A leaving broker that runs can keep its replica while the right rack's broker restarts. */
+/* Returns true when a replica should stay on its leaving broker for now.  The best running broker
+ * would put two replicas into one rack, and a broker in a better rack is only down for a short
+ * time.  A leaving broker that is down itself does not wait. */
 static bool awaits_better_rack(const struct replica *replica, uint32_t best)
 {
     const struct layout *layout = replica->layout;
-    if (!runs(&layout->brokers[replica->from]) ||
+    if (!is_running(&layout->brokers[replica->from]) ||
         layout_keeps_racks(layout, replica->partition, replica->from, best)) {
         return false;
     }
@@ -218,7 +224,8 @@ static void repair_partition(struct layout *layout, struct layout_partition *par
 {
     for (uint32_t i = partition->replicas.count; i > 0; i--) {
         const struct replica replica = {layout, partition, partition->replicas.brokers[i - 1]};
-        /* A move needs a leader.  A running one may have it among the replicas that it removes. */
+        /* A move needs a leader, and so a majority.  has_majority counts only the target of a
+         * running move, whose leader may be among the replicas that the move removes. */
         if (goals[goal].must_move(&replica) &&
             (goal == BALANCE_LEAVING || partition->has_majority || partition->given->is_moving)) {
             repair_replica(&replica, goal);
@@ -229,7 +236,8 @@ static void repair_partition(struct layout *layout, struct layout_partition *par
     }
 }
 
-/* While racks are being configured broker by broker, the others are not all in one rack. */
+/* Returns false while a staying broker has no rack.  An operator sets racks broker by broker, and
+ * the brokers without one would meanwhile look like one crowded rack. */
 static bool knows_racks(const struct layout *layout)
 {
     for (uint32_t i = 0; i < layout->broker_count; i++) {

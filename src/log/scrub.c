@@ -2,8 +2,8 @@
  *
  * scrub.c -- see scrub.h.
  *
- * Each step is one work.  The work gets numbers and paths, and opens the file by itself.  Back on
- * the shard, the result is dropped if the log was truncated or the segment left the table
+ * Each step is one io_work, which gets copies of all it needs and opens the file by itself.  Back
+ * on the shard, the result is dropped if the log was truncated or the segment left the table
  * meanwhile.
  *
  * A damaged place is read twice: bytes that are right the second time are not damaged on the
@@ -146,7 +146,9 @@ static void step_run(struct io_work *work)
 
 /* ---- Back on the shard ---- */
 
-static void let_go(struct log_scrub *scrub)
+/* Drops the reference to the segment that is being read.  find_segment() begins that segment again,
+ * unless the caller raises next_base. */
+static void release_segment(struct log_scrub *scrub)
 {
     if (scrub->segment != NULL) {
         scrub->next_base = scrub->segment->base_offset;
@@ -160,8 +162,9 @@ static bool is_damage(int result)
     return result == -EBADMSG || result == -EIO;
 }
 
-/* Returns true when the log changed during the step, so that the result means nothing. */
-static bool is_void(const struct step *step)
+/* Returns true when the file has changed during the step, as after a truncation.  The step may then
+ * have read bytes that only look damaged, so its result does not count. */
+static bool is_outdated(const struct step *step)
 {
     require(step->scrub->log != NULL);
     const struct log_scrub *scrub = step->scrub;
@@ -174,7 +177,9 @@ static bool is_void(const struct step *step)
            step->control_log_length != log->control_log.durable_length;
 }
 
-static void go_on(struct step *step)
+/* Moves the scrub behind a good step: on in its segment, to the next segment, or to the next kind
+ * of file. */
+static void advance(struct step *step)
 {
     require(step->result == 0 || step->state == LOG_SCRUB_SNAPSHOT);
     struct log_scrub *scrub = step->scrub;
@@ -187,10 +192,10 @@ static void go_on(struct step *step)
     bool is_closed = scrub->segment != log_active(scrub->log);
     ensure(scrub->position <= scrub->segment->size_bytes);
     if (is_closed && scrub->position == scrub->segment->size_bytes) {
-        let_go(scrub);
+        release_segment(scrub);
         scrub->next_base++;
     } else if (!is_closed && scrub->position == step->end) {
-        let_go(scrub);
+        release_segment(scrub);
         scrub->state = LOG_SCRUB_CONTROL_LOG;
     }
 }
@@ -199,18 +204,18 @@ static void go_on(struct step *step)
 static int judge(struct step *step)
 {
     struct log_scrub *scrub = step->scrub;
-    if (is_void(step)) {
-        let_go(scrub); /* begins the segment again if the table still has it */
+    if (is_outdated(step)) {
+        release_segment(scrub); /* begins the segment again if the table still has it */
         return 0;
     }
     if (step->state == LOG_SCRUB_SNAPSHOT) {
         bool is_missing = step->result == -ENOENT && scrub->log->history.first_index > 1;
         scrub->snapshot_is_damaged = is_missing || is_damage(step->result);
-        go_on(step);
+        advance(step);
         return 0;
     }
     if (step->result == 0) {
-        go_on(step);
+        advance(step);
     } else if (is_damage(step->result)) {
         ensure(step->problem != NULL);
         trace_error("%s: position %" PRIu64 ": scrubbing found damage: %s", step->path,
@@ -248,7 +253,7 @@ static struct log_segment *find_segment(const struct log *log, struct log_scrub 
         ensure(scrub->position <= scrub->segment->size_bytes);
         return scrub->segment;
     }
-    let_go(scrub);
+    release_segment(scrub);
     size_t place = 0;
     while (place + 1 < log->segment_count && log->segments[place]->base_offset < scrub->next_base) {
         place++;
@@ -259,7 +264,8 @@ static struct log_segment *find_segment(const struct log *log, struct log_scrub 
     return scrub->segment;
 }
 
-static void aim_at_segment(struct log *log, struct log_scrub *scrub, struct step *step)
+/* Gives the step the path and the range of the next bytes to read. */
+static void prepare_segment_step(struct log *log, struct log_scrub *scrub, struct step *step)
 {
     struct log_segment *segment = find_segment(log, scrub);
     step->path = log_segment_path(log->directory, segment->base_offset, LOG_SEGMENT_SUFFIX);
@@ -270,7 +276,7 @@ static void aim_at_segment(struct log *log, struct log_scrub *scrub, struct step
     ensure(step->position <= step->end);
     if (step->position == step->end) {
         /* The segment has no durable data, and perhaps no file: go on with the control log. */
-        let_go(scrub);
+        release_segment(scrub);
         step->state = LOG_SCRUB_CONTROL_LOG;
         scrub->state = LOG_SCRUB_CONTROL_LOG;
         memory_free(step->path);
@@ -300,7 +306,7 @@ void log_scrub_step(struct log *log, struct log_scrub *scrub, uint64_t bytes_max
     step->bytes_max = bytes_max;
     step->control_log_length = log->control_log.durable_length;
     if (step->state == LOG_SCRUB_SEGMENTS) {
-        aim_at_segment(log, scrub, step);
+        prepare_segment_step(log, scrub, step);
     }
     if (step->path == NULL) {
         step->path = step->state == LOG_SCRUB_CONTROL_LOG
@@ -318,5 +324,5 @@ void log_scrub_step(struct log *log, struct log_scrub *scrub, uint64_t bytes_max
 void log_scrub_end(struct log_scrub *scrub)
 {
     require(scrub->private_state == NULL);
-    let_go(scrub);
+    release_segment(scrub);
 }

@@ -58,7 +58,8 @@ static void commit(struct share_table *table, struct share_entry *entry, struct 
     replace(&entry->committed, next);
 }
 
-/* May free the entry. */
+/* Sets the number of proposed records of the entry that are not committed yet.  Frees an entry that
+ * has neither such records nor a committed value. */
 static void set_pending(struct share_table *table, struct share_entry *entry, uint32_t count)
 {
     entry->pending_count = count;
@@ -147,9 +148,10 @@ static struct share_version encode_version(const share_state *state)
     return version;
 }
 
-/* Returns the stored value with the term and the sequence of a load. */
-static struct share_version taken_over(struct share_table *table, struct share_version version,
-                                       int32_t leader_epoch, int64_t sequence)
+/* Returns the stored state with the leader epoch and the sequence of the leader that loads it.
+ * Once the table has this version, is_fenced() refuses the writes of the leader before. */
+static struct share_version with_new_leader(struct share_table *table, struct share_version version,
+                                            int32_t leader_epoch, int64_t sequence)
 {
     share_state state;
     bool is_valid = decode(table, &state, view_of(version.value));
@@ -159,9 +161,10 @@ static struct share_version taken_over(struct share_table *table, struct share_v
     return encode_version(&state);
 }
 
-/* Returns a reference to the value with its checkpoint. */
-static struct buf *joined(struct share_table *table, struct wire_bytes key,
-                          struct share_version version)
+/* Returns the value for a leader that loads it: the state together with its checkpoint, which
+ * split() has stored under a second key.  The caller releases the buf. */
+static struct buf *join_checkpoint(struct share_table *table, struct wire_bytes key,
+                                   struct share_version version)
 {
     share_state state;
     struct buf *second_key = share_checkpoint_key(key);
@@ -228,13 +231,13 @@ enum wire_error share_table_store(struct share_table *table, enum share_store_ac
     if (action == SHARE_STORE_DELETE) {
         next = (struct share_version){0};
     } else if (action == SHARE_STORE_LOAD && exists) {
-        next = taken_over(table, next, state.leader_epoch, state.sequence);
+        next = with_new_leader(table, next, state.leader_epoch, state.sequence);
     } else {
         next = state.checkpoint.length > 0 ? split(table, key, state, batch)
                                            : version_of(&state, value);
     }
     if (action == SHARE_STORE_LOAD) {
-        *loaded = joined(table, key, next);
+        *loaded = join_checkpoint(table, key, next);
     }
     propose(find_or_make(table, key), next, batch);
     return WIRE_ERROR_NONE;

@@ -26,7 +26,7 @@ static const char *read_text(const json_t *value, char **text)
     return NULL;
 }
 
-/* A name needs no escapes in an address or in the log. */
+/* Allows only letters that need no escapes in a URL or in the log. */
 static const char *read_name(const json_t *value, char **name)
 {
     size_t length = json_string_length(value);
@@ -143,9 +143,11 @@ static bool checks_partitions(int16_t type)
            type == SHARE_FETCH_TYPE || type == SHARE_ACKNOWLEDGE_TYPE;
 }
 
-/* Returns a selector of the rule that cannot match a request of its API, or NULL.  A list has its
- * permissions only to leave items out. */
-static const char *idle_selector(const struct fault_rule *rule)
+/* Returns a selector of the rule that no request of its API can match, or NULL.  A selector matches
+ * where the handler checks the permission on such a resource, so the API's permissions tell which
+ * selectors work.  The exceptions have a permission, but do not refuse a named resource with it:
+ * ListGroups, for example, only leaves out the groups that the client may not see. */
+static const char *unmatchable_selector(const struct fault_rule *rule)
 {
     int16_t type = rule->api->type;
     const struct access_permission *permissions = rule->api->permissions;
@@ -193,7 +195,7 @@ static bool read_rule(json_t *object, struct fault_rule *rule, char problem[FAUL
         }
     }
     const char *reason = contradiction(object, rule);
-    const char *selector = rule->api != NULL ? idle_selector(rule) : NULL;
+    const char *selector = rule->api != NULL ? unmatchable_selector(rule) : NULL;
     if (reason != NULL) {
         snprintf(problem, FAULT_PROBLEM_SIZE, "%s", reason);
     } else if (selector != NULL) {

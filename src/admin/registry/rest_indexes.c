@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * rest_indexes.c -- see rest_indexes.h.
+ *
+ * A Protobuf record names its type by the index of the message in the file.  The compiler adds a
+ * hidden entry message for each map, and clients disagree on whether these entries count.  In
+ * `message A { map<string, int32> m = 1; message B {} }`, B is nested message 1 for a client that
+ * counts entries, and 0 for one that does not.  So each of them needs the id of a text in which B
+ * has its index.
  */
 #include "admin/registry/rest_indexes.h"
 
@@ -45,7 +51,9 @@ static bool sends_descriptor(const struct rest_call *call)
     return strpbrk(sent_text(call), ";{") == NULL;
 }
 
-static bool is_by_hand(const struct rest_call *call)
+/* Returns true when the request has a .proto text as a person writes it.  Serializers send a
+ * descriptor in Base64 or a text with the option map_entry, or are Go's. */
+static bool is_written_by_hand(const struct rest_call *call)
 {
     return !is_from_go(call) && !sends_descriptor(call) &&
            strstr(sent_text(call), "map_entry") == NULL;
@@ -105,7 +113,7 @@ bool rest_indexes_check(struct rest_call *call, const char *text)
 bool rest_indexes_check_comments(struct rest_call *call)
 {
     char *text = map_places_to_messages(sent_text(call));
-    bool fits = !is_by_hand(call) || strstr(text, MAP_PLACE_COMMENT) == NULL;
+    bool fits = !is_written_by_hand(call) || strstr(text, MAP_PLACE_COMMENT) == NULL;
     memory_free(text);
     return fits || schema_failure_set(&call->failure, REGISTRY_INVALID_SCHEMA,
                                       "A comment \"" MAP_PLACE_COMMENT
@@ -156,7 +164,7 @@ struct schema_bytes rest_indexes_print(struct rest_call *call, const struct sche
 }
 
 /* Takes the lines up to the next that opens a message.  Returns that line, or an empty one. */
-static struct wire_string take_message(struct wire_string *text)
+static struct wire_string next_message_line(struct wire_string *text)
 {
     static const char word[] = "message ";
     const char *end;
@@ -180,8 +188,8 @@ static bool count_alike(struct wire_string text, const char *other_text)
     struct wire_string other = wire_string_from(other_text);
     struct wire_string line;
     do {
-        line = take_message(&text);
-        if (!wire_string_same(line, take_message(&other))) {
+        line = next_message_line(&text);
+        if (!wire_string_same(line, next_message_line(&other))) {
             return false;
         }
     } while (line.length > 0);
@@ -193,7 +201,7 @@ static struct wire_string text_of(const struct call_registry_response_entry *ent
     return (struct wire_string){(const char *)entry->schema.text.data, entry->schema.text.length};
 }
 
-/* Spares most stored texts the parser. */
+/* Returns false for a text without the word "map", which need not be parsed. */
 static bool mentions_map(struct wire_string text)
 {
     for (int32_t i = 0; i + 3 <= text.length; i++) {
@@ -213,8 +221,9 @@ struct origin {
     char *uncounted;
     bool is_foreign;   /* imported, or stored by an earlier release */
     bool is_ambiguous; /* with map<,> in front of a message, where runtimes count differently */
-    /* A key's id decides its partition, and a new id beside imported ones may be the source's next.
-     */
+    /* Clients go on getting the version's own id.  A key's bytes contain the id, so another id
+     * would send the key to another partition.  And beside imported schemas, a new id could be the
+     * one that their source gives next. */
     bool keeps_id;
     char companion[NAME_BYTES];
 };
@@ -309,8 +318,10 @@ static bool is_missing(const struct rest_call *call, const json_t *chosen)
     return chosen == NULL && call->failure.code == REGISTRY_UNKNOWN_SCHEMA;
 }
 
-/* Serves a client that has not told where its maps are. */
-static json_t *choose_by_rule(struct rest_call *call, const struct origin *origin, bool counts)
+/* Describes the version for a client that asks for the latest one, and so sends no text of its own.
+ * `counts` says whether the client's language counts map entries.  Without a text of that kind, the
+ * client gets the version's own id. */
+static json_t *choose_by_language(struct rest_call *call, const struct origin *origin, bool counts)
 {
     json_t *chosen = choose(call, origin, origin->uncounted, !counts);
     return is_missing(call, chosen) ? rest_describe_version(call, origin->entry) : chosen;
@@ -332,7 +343,7 @@ json_t *rest_indexes_describe_latest(struct rest_call *call,
     bool is_read = origin_read(call, &origin, entry);
     if (is_read && !origin.keeps_id &&
         (follows_text ? origin.is_ambiguous : rest_indexes_matter(origin.schema))) {
-        version = choose_by_rule(call, &origin, counts);
+        version = choose_by_language(call, &origin, counts);
     } else if (is_read || call->failure.code < REGISTRY_STORE_FAILED) {
         version = rest_describe_version(call, entry);
     }
@@ -384,8 +395,9 @@ static bool provide_all(struct rest_call *call, const struct origin *origin,
     return is_whole;
 }
 
-/* Returns whether earlier releases gave the version's own id for this schema. */
-static bool was_served(const struct origin *origin, const struct schema *schema)
+/* Returns true when the version was imported or stored by an earlier release, and that release took
+ * the schema for the same one.  Clients with this schema then already use the version's own id. */
+static bool has_clients_with_own_id(const struct origin *origin, const struct schema *schema)
 {
     if (!origin->is_foreign) {
         return false;
@@ -401,7 +413,7 @@ static bool was_served(const struct origin *origin, const struct schema *schema)
 static json_t *adapt(struct rest_call *call, const struct origin *origin,
                      const struct rest_offer *offer)
 {
-    bool is_old_use = was_served(origin, offer->schema);
+    bool is_old_use = has_clients_with_own_id(origin, offer->schema);
     if (is_old_use && origin->keeps_id) {
         return rest_describe_version(call, origin->entry);
     }
@@ -411,7 +423,7 @@ static json_t *adapt(struct rest_call *call, const struct origin *origin,
         (offer->occasion == REST_REGISTERED_FIRST || refusal.code >= REGISTRY_STORE_FAILED)) {
         return NULL;
     }
-    if (is_old_use && origin->is_ambiguous && is_by_hand(call)) {
+    if (is_old_use && origin->is_ambiguous && is_written_by_hand(call)) {
         return rest_describe_version(call, origin->entry);
     }
     json_t *chosen = choose(call, origin, (const char *)offer->content.text.data, true);
@@ -448,7 +460,8 @@ json_t *rest_indexes_adapt(struct rest_call *call, json_t *version, const struct
 
 /* ---- Deletion ---- */
 
-/* The leader refuses the deletions that the companion's version has not had. */
+/* Deletes a companion subject, softly and then permanently if the request says so.  The registry's
+ * leader refuses a step that the companion's version has not gone through, and that is no error. */
 static enum rest_step sweep_companion(struct rest_call *call,
                                       const struct call_registry_response_entry *entry,
                                       void *context)

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * fitness_watch.c -- see fitness_watch.h.
+ *
+ * Each tick is one "look", and the constants that end in LOOKS count such ticks.  judge() tests
+ * every cause and returns the worst.  For example, a broker that is still starting and has an
+ * expired certificate gets FITNESS_CERTIFICATE_EXPIRED.
  */
 #include "broker/fitness/fitness_watch.h"
 
@@ -23,8 +27,8 @@
 #define LOOK_NS 500000000ULL
 #define CUT_OFF_MS_MIN 5000
 #define CUT_OFF_ELECTION_TIMEOUTS 5 /* longer than an election with one split vote takes */
-#define HOT_LOOKS 20 /* a delay counts for some seconds after the load that has caused it */
-#define HOT_TRIP_LOOKS 1200
+#define HOT_LOOKS 20        /* a broker stays hot this long, because a delay outlasts its load */
+#define HOT_TRIP_LOOKS 1200 /* a broker remembers broker->hot_trip_ms for ten minutes */
 #define FULL_MEMORY_LOOKS 20
 #define DISK_SAMPLE_LOOKS 3 /* at most, on a busy shard */
 
@@ -32,8 +36,8 @@ struct fitness_watch {
     uint32_t looks_without_metadata;
     struct slowness disk;
     struct slowness network;
-    uint32_t hot_looks; /* left, as the next */
-    uint32_t hot_trip_looks;
+    uint32_t hot_looks;      /* until this broker no longer counts as hot */
+    uint32_t hot_trip_looks; /* until it forgets broker->hot_trip_ms */
     uint32_t full_looks[MEMORY_USE_COUNT];
     enum fitness logged;
     bool has_logged_producers;
@@ -65,10 +69,12 @@ static bool is_cut_off(const struct broker_shard *shard)
     return ms >= CUT_OFF_MS_MIN && ms / CUT_OFF_ELECTION_TIMEOUTS >= shard->config->election_ms;
 }
 
-/* Returns the round trip with which this broker compares its own.  Where all connections share a
- * queue, only a transfer shows that the delay follows the load.  So hot brokers remember their
- * delays, and compare themselves with each other. */
-static uint32_t follow_load(struct broker_shard *shard, const struct peer_mesh *mesh)
+/* Returns the round trip with which this broker compares its own.  A broker is hot when it sends
+ * far more than its peers (mesh->is_hot).  Its pings then wait behind the appends, and its network
+ * looks slow.  A transfer would only move that delay to the next leader.  So a hot broker notes its
+ * round trip in hot_trip_ms, and the next hot broker compares itself with that value instead of
+ * with idle peers. */
+static uint32_t trip_to_compare_ms(struct broker_shard *shard, const struct peer_mesh *mesh)
 {
     struct fitness_watch *watch = shard->fitness_watch;
     struct broker *broker = shard->broker;
@@ -92,10 +98,12 @@ static enum fitness judge(struct broker_shard *shard)
     watch->looks_without_metadata = broker->lacks_controller || !shard->metadata_is_loaded
                                         ? watch->looks_without_metadata + 1
                                         : 0;
-    /* A peer may measure a delay one sample later, and report it with the next ping. */
+    /* A delay that strikes all brokers must show in the peers' figures before this broker calls
+     * itself slow.  A peer may need one more sample to measure it, and one more ping to report
+     * it. */
     uint32_t ping_looks = (uint32_t)(peer_links_ping_ns_max(shard->links) / LOOK_NS);
-    uint32_t others_trip_ms = follow_load(shard, &mesh);
-    const bool holds[FITNESS_COUNT] = {
+    uint32_t others_trip_ms = trip_to_compare_ms(shard, &mesh);
+    const bool applies[FITNESS_COUNT] = {
         [FITNESS_STARTING] = !vote_watch_has_caught_up(shard),
         [FITNESS_BROKEN_LINK] = mesh.is_at_fault,
         [FITNESS_SLOW_NETWORK] =
@@ -109,7 +117,7 @@ static enum fitness judge(struct broker_shard *shard)
     };
     enum fitness worst = FITNESS_FIT;
     for (enum fitness fitness = 0; fitness < FITNESS_COUNT; fitness++) {
-        worst = holds[fitness] ? fitness_worse(worst, fitness) : worst;
+        worst = applies[fitness] ? fitness_worse(worst, fitness) : worst;
     }
     return worst;
 }

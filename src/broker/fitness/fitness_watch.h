@@ -2,6 +2,11 @@
  *
  * fitness_watch.h -- judges twice a second whether this broker can serve clients (state/fitness.h).
  *
+ * Raft keeps a leader that still sends heartbeats, however slow that leader is.  So each broker
+ * checks itself, and its pings carry the verdict.  For example, this broker's flushes keep taking
+ * 400 ms while two peers report 5 ms.  The verdict becomes FITNESS_SLOW_DISK, and leader_drain.h
+ * hands the leaderships over.
+ *
  * Locality: shard 0.
  */
 #ifndef BROKER_FITNESS_FITNESS_WATCH_H

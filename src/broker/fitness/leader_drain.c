@@ -2,8 +2,10 @@
  *
  * leader_drain.c -- see leader_drain.h.
  *
- * A sweep visits every group once, in passes.  A transfer that fails stops writes for an election
- * timeout, so a broker that still takes writes pauses after a sweep with transfers.
+ * A sweep visits every group once.  It consists of passes, each with at most PASS_TRANSFERS_MAX
+ * transfers: 200 leaderships take four passes, PASS_NS apart.  A transfer that fails stops the
+ * writes of its group for an election timeout, so the next sweep waits for PAUSE_NS.  A broker that
+ * takes no writes anyway has neither the limit nor the pause.
  */
 #include "broker/fitness/leader_drain.h"
 
@@ -22,18 +24,21 @@
 #define PASS_TRANSFERS_MAX 64
 #define SWEEP_NS (5 * PASS_NS)
 #define PAUSE_NS (30 * PASS_NS)
-/* A cause that strikes or leaves all brokers shows in their verdicts within this time. */
+/* When a cause begins or ends on all brokers at once, as when their certificates expire, their
+ * verdicts change within this time.  Until then one of them only seems fitter than another. */
 #define SETTLE_NS 2000000000ULL
 
 struct leader_drain {
-    enum fitness own; /* at the last turn, without the marks of the metadata */
-    enum fitness fitness;
+    enum fitness own;     /* broker_own_fitness() at the last pass */
+    enum fitness fitness; /* broker_fitness(), which also knows "drained" and "leaving" */
     uint64_t fitness_since_ns;
     uint64_t pass_ns;
     size_t position;      /* next group of the sweep */
     bool has_transferred; /* in this sweep */
 };
 
+/* Returns true when a verdict from since_ns is old enough to act on (SETTLE_NS).  A broker that
+ * takes no data, or that an operator has drained, does not wait. */
 static bool has_settled(const struct broker_shard *shard, uint64_t since_ns)
 {
     enum fitness fitness = shard->leader_drain->fitness;
@@ -55,8 +60,9 @@ static bool is_fitter(const struct broker_shard *shard, uint32_t broker_id)
            (own != FITNESS_SLOW_DISK || has_quicker_disk(shard, status));
 }
 
-/* The verdict slow_disk outlasts the moment at which other disks turn out as slow.  One quick peer
- * among slow ones commits no sooner, and the elections would only add flushes. */
+/* Returns true when peers have become slow too, and fewer than two are still quick.  The verdict
+ * FITNESS_SLOW_DISK lasts for a while after that.  But a commit needs two brokers, so a single
+ * quick peer would commit no sooner as leader, and the elections would only add flushes. */
 static bool is_slow_like_others(const struct broker_shard *shard)
 {
     uint32_t live = 0;
@@ -153,10 +159,11 @@ static void end_turn(struct broker_shard *shard)
     if (fitness != drain->fitness) {
         *drain = (struct leader_drain){.fitness = fitness, .fitness_since_ns = now_ns};
     }
-    /* The verdicts on slowness come after a wait of their own. */
+    /* slowness_judge() has already waited for the figures of the peers. */
     bool is_settled = fitness == FITNESS_SLOW_DISK || fitness == FITNESS_SLOW_NETWORK ||
                       has_settled(shard, drain->fitness_since_ns);
-    /* Brokers that start together keep what they have won, or the first would lead everything. */
+    /* A broker that is only starting does not yield.  When all brokers start together, the first
+     * one that has caught up would otherwise get every leadership. */
     bool yields = fitness_is_better(FITNESS_STARTING, fitness) && is_settled &&
                   has_fitter_peer(shard) &&
                   (fitness != FITNESS_SLOW_DISK || !is_slow_like_others(shard));
@@ -165,7 +172,8 @@ static void end_turn(struct broker_shard *shard)
     drain->pass_ns = now_ns + (yields ? pass(shard) : PASS_NS);
 }
 
-/* The replica manager then transfers the rest, to any voter. */
+/* Hands the leaderships of a stopping broker to the fittest voters.  The replica manager afterwards
+ * transfers those that are left, to any voter. */
 static void stop(struct broker_shard *shard)
 {
     *shard->leader_drain = (struct leader_drain){.fitness = FITNESS_STOPPING};

@@ -3,7 +3,9 @@
  * leader_drain.h -- transfers the leaderships of an unfit broker to fitter ones, and keeps it from
  * winning elections (state/fitness.h).
  *
- * A group stays where it is when no fitter voter has caught up.
+ * For example, the disk of broker 1 is full.  Broker 1 hands each group that it leads to the
+ * fittest voter that has caught up, and campaigns later than others in elections.  A group without
+ * such a voter keeps its leader.
  *
  * Locality: one for each shard.
  */

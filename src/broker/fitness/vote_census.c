@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * vote_census.c -- see vote_census.h.
+ *
+ * count_partition() gives each replica one enum vote_state.  For example, state_of() calls an empty
+ * replica IS_FILLING.  If the partition has no other replica that could fill it, state_alone()
+ * turns that into IS_LOST.
  */
 #include "broker/fitness/vote_census.h"
 
@@ -58,10 +62,10 @@ static enum vote_state state_of(const struct broker_shard *shard, uint64_t raft_
     return is_unheard(shard, group) ? IS_UNHEARD : VOTES;
 }
 
-/* Returns the state of a partition's only replica.  Such a replica counts as closed only while it
- * is being opened.  Waiting does not help a replica that is damaged or may not be opened, and other
- * log lines report it.  Only an open log shows a loss: a replica in doubt may go on by itself.
- */
+/* Corrects the state of a partition's only replica, so that readiness waits only where waiting
+ * helps.  A closed replica counts while it is being opened.  A damaged one counts as VOTES, and
+ * other log lines report it.  A replica without a vote is IS_LOST only once its log is open and
+ * needs readmission, because a replica in doubt may still take its vote back by itself. */
 static enum vote_state state_alone(const struct broker_shard *shard, uint64_t raft_group_id,
                                    enum vote_state state)
 {
@@ -137,7 +141,9 @@ static bool may_be_electing(const struct broker_shard *shard, uint64_t *election
     return io_now_ns(shard->loop) < *election_end_ns;
 }
 
-/* Waiting does not help a group without a leader: the next broker may have to be started first. */
+/* Returns true until the replica has been in sync once since the start of this process.  Returns
+ * false for a group that has no leader even after the time for an election.  Such a group may need
+ * another broker, which a rolling start begins only when this one is ready. */
 static bool is_behind(const struct broker_shard *shard, const struct cluster_partition *partition,
                       struct vote_census_start *start)
 {

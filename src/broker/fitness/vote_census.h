@@ -2,16 +2,19 @@
  *
  * vote_census.h -- counts the replicas of this broker that should vote and cannot yet.
  *
- * A replica that starts empty has no vote before it is filled.  Until then its group depends on the
- * other brokers, and an operator who replaces another disk may lose the group.
+ * A replica that starts empty has no vote before its leader has filled it.  For example, broker 3
+ * returns with a new disk and 100 empty replicas.  Each of these groups now has only two votes, and
+ * would lose its majority if an operator replaced the disk of broker 2 too.  The census counts 100
+ * replicas as `filling`, and broker 3 is not ready until the count is 0.
  *
  * A replica that a reassignment is adding does not count, because its group has not depended on it
- * yet.  Two others count until the reassignment is complete: one that was there before this process
- * started, which may have lost its vote with its disk, and a lost one that is to be removed, which
- * nobody fills again.
+ * yet.  Two empty replicas in a reassignment do count: one that was assigned before this process
+ * started, because it may have had a vote on the lost disk, and one that is being removed, because
+ * it had a vote and nobody fills it again.
  *
- * A replica with a vote is behind until its leader first counts it as in sync.  Later lag does not
- * count, so that it takes no serving broker out of a load balancer.
+ * A replica with a vote is `behind` from the start of the process until its leader first counts it
+ * as in sync.  Later lag does not count, or a load balancer would drop a broker that serves
+ * clients.
  *
  * Locality: the shard whose replicas are counted.
  */

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * vote_watch.c -- see vote_watch.h.
+ *
+ * Each shard publishes its count in counters that any thread may read.  With two shards that count
+ * 60 and 40, vote_watch_without() returns 100.  While one shard has no metadata the sum would be
+ * too low, so the function returns VOTES_UNKNOWN.
  */
 #include "broker/fitness/vote_watch.h"
 
@@ -171,7 +175,8 @@ static void log_lost(struct vote_watch *watch, const struct vote_census *census)
 
 /* ---- Counting ---- */
 
-/* An ordinary election ends before the first announcement. */
+/* Announces every COUNT_NS that partitions have no leader.  The first announcement waits for that
+ * time too, so that an ordinary election causes none. */
 static void announce_leaderless(struct vote_watch *watch, const struct vote_census *census)
 {
     uint64_t now_ns = io_now_ns(watch->shard->loop);
@@ -195,8 +200,8 @@ static void count_own(struct vote_watch *watch)
     counter_set(&shard->stats.replicas_catching_up, census.behind);
     counter_set(&watch->is_known, is_known);
     if (census.filling > 0) {
-        reconciler_hurry(
-            shard->reconciler); /* starts the replicas, which then ask for their votes */
+        /* The reconciler starts the replicas, which then ask for their votes. */
+        reconciler_hurry(shard->reconciler);
     }
     log_lost(watch, &census);
     announce_leaderless(watch, &census);

@@ -7,6 +7,10 @@
  * operator who replaces the next disk may lose them.  missing_votes.h says what to do in groups
  * that have already lost their majority.
  *
+ * For example, broker 3 refills 100 replicas after a new disk.  From ten seconds on, every broker
+ * logs "Replicas without a vote: broker 3 (100 replicas)" once a minute, and at the end a line that
+ * the next broker can be replaced.
+ *
  * Locality: one on each shard, which counts its own replicas; shard 0 logs the sum.
  */
 #ifndef BROKER_FITNESS_VOTE_WATCH_H

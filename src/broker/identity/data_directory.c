@@ -2,6 +2,11 @@
  *
  * data_directory.c -- see data_directory.h.
  *
+ * open_directory() compares `meta` with `commit-checkpoint`, which also names the directory's id.
+ * For example, an operator removes `meta`.  Then doubt_of() finds a reason, identity_settle() gives
+ * the directory a new id and marks the replicas in the checkpoint, and note_start() writes a new
+ * `meta`.
+ *
  * `meta`: magic, version of the file, cluster id, broker id, directory id, first founded group id,
  * number of founders, each with broker id and directory id; from version 3 on the number of the
  * first start that is told, how many are, and their ids; from version 4 on the format of the
@@ -320,7 +325,8 @@ bool data_directory_check(const struct broker_config *config, char *error, size_
     return identity_read(&directory, &files, config, error, error_size);
 }
 
-/* Without this file nothing is known about an existing directory: all its data may be new. */
+/* Returns the time that data_directory_set_alive() last gave the lock file.  Returns INT64_MAX
+ * without that file, because no earlier run is known then. */
 static int64_t last_alive_ms(const char *lock_path)
 {
     struct io_file *file;
@@ -343,7 +349,8 @@ void data_directory_set_alive(const struct data_directory *directory, int64_t al
     }
 }
 
-/* A start must write before it can delete anything. */
+/* Removes the ballast (io/ballast.h) if the disk is full.  The broker must write `meta` and its
+ * votes before retention can free any space. */
 static void make_space(const char *data_directory)
 {
     struct io_free_space space;
@@ -412,7 +419,8 @@ static int note_start(struct data_directory *directory, const struct uuid *start
     return result;
 }
 
-/* Repeats the start that `meta` has recorded.  A full disk only forgoes the repair of that file. */
+/* Copies the start from `meta` into the checkpoint, for catch_up_with_checkpoint().  A full disk is
+ * no error here: the broker then only cannot repair an older `meta` at its next start. */
 static int note_start_in_checkpoint(const struct data_directory *directory)
 {
     if (directory->format < DATA_FORMAT_SAFE_DEFAULTS) {
@@ -449,7 +457,8 @@ static const char *doubt_of(const struct data_directory *directory,
                " belongs to another directory";
 }
 
-/* Such a broker takes no part in a founding, so it can ask for the true list of founders. */
+/* Returns true when `controllers` names just one broker, and not this one.  This broker is then no
+ * founder and can ask for the true list of founders, so it needs no assume_founders(). */
 static bool names_one_other(const struct broker_config *config)
 {
     return config->controller_count == 1 && config->controllers[0].id != config->broker_id;
@@ -479,10 +488,11 @@ static struct commit_checkpoint_owner owner_of(const struct data_directory *dire
                                             directory->id};
 }
 
-/* Keeps the beginning of the last id, as long as one of the two files knows it. */
-static struct commit_checkpoint_owner take_new_id(struct data_directory *directory,
-                                                  const struct identity_files *files,
-                                                  const struct uuid *fresh_id)
+/* Gives the directory a new id, and forgets its starts.  The new id begins like the last one
+ * (cluster_directory_renewed_id()), if `meta` or the checkpoint still knows that id. */
+static struct commit_checkpoint_owner renew_id(struct data_directory *directory,
+                                               const struct identity_files *files,
+                                               const struct uuid *fresh_id)
 {
     const struct uuid *last_id = files->checkpoint == 0 ? &files->owner.directory_id
                                  : files->meta == 0     ? &directory->id
@@ -504,7 +514,7 @@ static int identity_settle(struct data_directory *directory, const struct identi
         return files->is_checkpoint_shortened ? commit_checkpoint_arrange(directory->path, 1) : 0;
     }
     struct commit_checkpoint_owner owner =
-        doubt != NULL ? take_new_id(directory, files, fresh_id) : owner_of(directory);
+        doubt != NULL ? renew_id(directory, files, fresh_id) : owner_of(directory);
     int64_t replicas = files->meta != 0 && files->checkpoint == 0
                            ? commit_checkpoint_forgive(directory->path, &owner)
                            : commit_checkpoint_create(directory->path, &owner, doubt != NULL);
@@ -518,12 +528,13 @@ static int identity_settle(struct data_directory *directory, const struct identi
     return replicas < 0 ? (int)replicas : 0;
 }
 
-/* The checkpoint of a displaced directory is true, and still witnesses how far the replicas had
- * come.  It is durable before `meta`, as in identity_settle(). */
+/* Gives a displaced directory a new id.  The checkpoint keeps its entries, because they still show
+ * how far each replica had come.  As in identity_settle(), the checkpoint is durable before `meta`
+ * is written. */
 static int identity_renew(struct data_directory *directory, const struct identity_files *files,
                           const struct uuid *fresh_id)
 {
-    struct commit_checkpoint_owner owner = take_new_id(directory, files, fresh_id);
+    struct commit_checkpoint_owner owner = renew_id(directory, files, fresh_id);
     int64_t replicas = commit_checkpoint_renew(directory->path, &owner);
     directory->is_renewed = replicas > 0;
     return replicas < 0 ? (int)replicas : 0;

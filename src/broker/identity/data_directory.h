@@ -3,17 +3,20 @@
  * data_directory.h -- the identity of a data directory: the file `meta`, and the lock that keeps a
  * second process out.
  *
- * Each directory has an id, made at its first start.  A broker that has lost its directory
- * comes back with a new id, which shows that the broker has also lost its votes (founding.h).
+ * Raft is safe only if no replica forgets a vote.  So the cluster must notice a broker that returns
+ * with less than it had (docs/internals/design/identity.md).
  *
- * Before anything else a start is recorded in the directory: the file lists the last start that the
- * cluster is known to have heard of, and all later ones.  The cluster remembers the last start it
- * has heard of.  An older copy of the directory lacks this start, and is recognised by that
- * (cluster/directory.c).
+ * A directory gets a random id at its first start.  A broker with a new disk registers another id,
+ * and so joins its groups without a vote instead of founding them again (founding.h).
  *
- * A directory whose `meta` or `commit-checkpoint` is lost cannot prove that its replicas are whole.
- * It gets a new id as well, and its replicas keep their data but are in doubt
- * (docs/internals/design/identity.md).
+ * An older copy of a directory has the right id.  To reveal it, each start stores the next number
+ * and a random id in `meta`, and the cluster remembers the last start that registered.  Suppose
+ * that a copy is taken after start 5, and the broker then registers start 6 with the id A.  The
+ * copy calls its next start 6 too, but draws the id B, so cluster/directory.c refuses it.
+ *
+ * Without `meta` or `commit-checkpoint`, a directory cannot prove that its replicas are whole.  The
+ * directory then gets a new id.  Its replicas are in doubt: they keep their data, but vote only
+ * after their leaders have readmitted them.
  *
  * Locality: the main thread before the shards run.  The setters block: call them where blocking is
  * allowed, one at a time.
@@ -50,9 +53,9 @@ struct data_directory {
     struct uuid cluster_id;
     uint32_t broker_id;
     struct uuid id;
-    /* The ids of the starts, numbered from first_start on; the last one is this process's
-     * (cluster.h).  When the list is full, a start reuses the id before it: the cluster has heard
-     * of none of them. */
+    /* The ids of the starts, numbered from first_start on: the last start that the cluster is
+     * known to have registered, and all later ones up to this process's.  When the list is full, a
+     * start reuses the last id. */
     uint64_t first_start;
     struct uuid starts[CLUSTER_DIRECTORY_STARTS_MAX];
     uint32_t start_count;
@@ -90,8 +93,9 @@ bool data_directory_open(struct data_directory *directory, const struct broker_c
                          const struct uuid *fresh_id, const struct uuid *start_id, char *error,
                          size_t error_size);
 
-/* Opens the directory a second time in the process that has locked it, after the cluster has called
- * it displaced.  The directory gets a new id, and its replicas are in doubt. */
+/* Opens the directory a second time, in the process that has locked it.  The broker calls this
+ * after the verdict CLUSTER_DIRECTORY_DISPLACED: the broker ran on another disk while this one was
+ * unmounted.  The directory gets a new id, and its replicas are in doubt. */
 bool data_directory_take_back(struct data_directory *directory, const struct broker_config *config,
                               const struct uuid *fresh_id, const struct uuid *start_id, char *error,
                               size_t error_size);
@@ -113,8 +117,8 @@ int data_directory_set_joined(struct data_directory *directory, uint64_t raft_gr
  * negative errno, and then nothing of the new format may be written. */
 int data_directory_raise_format(struct data_directory *directory, uint32_t format);
 
-/* Records that this process is alive.  After a failure the next process is only more careful with
- * its clock. */
+/* Records that this process is alive at alive_ms.  Ignores a failure: the next process then begins
+ * its age clock (age_clock.h) at an earlier time, and so only deletes data later. */
 void data_directory_set_alive(const struct data_directory *directory, int64_t alive_ms);
 
 #endif

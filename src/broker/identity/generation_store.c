@@ -3,8 +3,11 @@
  * generation_store.c -- see generation_store.h.
  *
  * The first page of `commit-checkpoint` holds two kinds of records.  Each kind has one place for
- * even and one for odd generations, so a torn write leaves the generation before.  A record begins
- * with the highest own generation (8), and ends with a CRC-32C (4).  Between them stand:
+ * even and one for odd generations.  If a power cut tears the write of generation 41, the next
+ * start therefore still reads generation 40.
+ *
+ * A record begins with the highest own generation (8), and ends with a CRC-32C (4).  Between them
+ * stand:
  *
  * - others: number of brokers (4), each with broker id (4), directory id (16) and generation (8).
  * - own: generation for unlisted witnesses (8), number of slots (4), each with the key of a witness
@@ -180,7 +183,8 @@ static void read_overflow(const char *directory, struct generations *others)
     buf_release(content);
 }
 
-/* A directory that got a new `commit-checkpoint` forgets all that it had heard. */
+/* Removes the file `generations` beside a checkpoint without generations.  Such a checkpoint was
+ * made anew, and the directory then forgets all generations that it had heard. */
 static int forget_overflow(const char *directory, struct generations *others)
 {
     char path[PATH_MAX];
@@ -208,7 +212,8 @@ static int64_t read_others(const struct buf *content, struct generations *others
     return highest[newer];
 }
 
-/* Without a valid record, every broker may have heard the highest generation. */
+/* Reads the newer valid record of the own generations.  Without one, all witnesses get `highest`,
+ * because none of them can have stored more. */
 static void read_own(const struct buf *content, uint64_t highest, struct own_generations *own)
 {
     atomic_store(&own->unlisted, highest);

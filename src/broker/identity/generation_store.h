@@ -3,6 +3,10 @@
  * generation_store.h -- reads and writes the generations that a data directory holds: its own, and
  * those that the broker has heard from the others.
  *
+ * Both lie in the first page of `commit-checkpoint`, so storing them needs no free disk space.
+ * The page has room for GENERATIONS_IN_CHECKPOINT_MAX other directories.  For example, a broker
+ * with 20 peers stores the 16 that rose last in the page, and all 20 in the file `generations`.
+ *
  * Locality: any thread; all functions block.
  */
 #ifndef BROKER_IDENTITY_GENERATION_STORE_H

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
  * generations.c -- see generations.h.
+ *
+ * generations_note() moves the entry that it raises to the front.  After news of A, B, C and A, the
+ * order is A, C, B.  So the end of the array holds the entries that a full table or a short record
+ * (generation_store.h) leaves out.
  */
 #include "broker/identity/generations.h"
 

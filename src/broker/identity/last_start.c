@@ -3,6 +3,8 @@
  * last_start.c -- see last_start.h.
  *
  * The record: number (8), id (16), format of the data directory (4), CRC-32C (4).  Big-endian.
+ * A record with a wrong checksum, as after a torn write, reads as no start.  `meta` alone then
+ * counts.
  */
 #include "broker/identity/last_start.h"
 

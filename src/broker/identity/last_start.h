@@ -3,6 +3,10 @@
  * last_start.h -- repeats in `commit-checkpoint` what `meta` says about the last start of a data
  * directory, so that a broker can repair a `meta` that was put back from an older copy.
  *
+ * For example, the cluster knows start 7, and someone restores only the `meta` of start 5.  The
+ * cluster would refuse the directory as an older copy, although its replicas are current.  The
+ * checkpoint still names start 7, so data_directory_open() goes on from there.
+ *
  * Locality: the main thread, before the shards run.
  */
 #ifndef BROKER_IDENTITY_LAST_START_H

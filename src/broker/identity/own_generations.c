@@ -2,7 +2,10 @@
  *
  * own_generations.c -- see own_generations.h.
  *
- * A writer raises `unlisted` before it frees a slot, and a reader loads it after the slots.
+ * A generation must never fall, not even for a shard that reads while shard 0 frees a slot.
+ * Suppose that the slot holds 40 and `unlisted` is 7.  own_generations_make_room() raises
+ * `unlisted` to 40 before it clears the slot, and own_generation_for() loads `unlisted` after it
+ * has missed the slot.  So the reader gets 40 either way.
  */
 #include "broker/identity/own_generations.h"
 

@@ -2,9 +2,14 @@
  *
  * own_generations.h -- the generations of this broker's data directory, one for each witness.
  *
- * A witness is the data directory of another broker, which remembers the generation that it was
- * told.  This generation rises only while the witness is connected.  So an older copy cannot catch
- * up beside other witnesses (docs/internals/design/identity.md).
+ * A witness is the data directory of another broker, which stores the last generation that this
+ * broker has announced (generations.h).  The generation for a witness rises only while that witness
+ * is connected.
+ *
+ * A single counter would not do.  Suppose that broker 3 has stored generation 40 and is down, and
+ * that this broker starts from a copy with generation 25.  Beside broker 2, a single counter would
+ * pass 40 within a minute, and broker 3 would accept the copy.  With a counter for each witness,
+ * the copy still shows 25 to broker 3 (docs/internals/design/identity.md).
  *
  * Locality: shard 0 writes; every shard may read.
  */
@@ -35,11 +40,13 @@ struct own_generations {
     _Atomic uint64_t slots[OWN_GENERATIONS_MAX];
 };
 
-/* A directory without a slot has the generation of its broker id. */
+/* Returns the generation in the slot of the witness's directory.  Without such a slot, returns the
+ * one that an old file has stored for its broker id, or else `unlisted`. */
 uint64_t own_generation_for(const struct own_generations *own, const struct witness *witness);
-/* Returns the generation that the witness may remember.  It lags one step, so that copies of all
- * brokers from about the same moment fit together.  It is 0 until this process has synced one,
- * because the records that the start has read may be only in the page cache. */
+/* Returns the generation that the witness may store, which is one below the present one.  Otherwise
+ * snapshots of all brokers, taken a second apart, could refuse each other.  Returns 0 until this
+ * process has synced a generation: the one that it read at its start may be only in the page cache,
+ * and after a power cut the true directory would look like a copy. */
 uint64_t own_generation_to_announce(const struct own_generations *own,
                                     const struct witness *witness);
 /* Does nothing when the witness has no slot and none is free. */

@@ -85,8 +85,9 @@ struct share_configs share_configs_of(const struct broker_shard *shard, struct w
     return configs_of(shard, group_id, is_at_safe_level(shard));
 }
 
-/* A hold in the log proves the level to a leader whose metadata lags, which would otherwise drop
- * the records that the leader before has parked. */
+/* A leader whose metadata lags may not know CLUSTER_LEVEL_SAFE_DEFAULTS yet, and would drop the
+ * records that the leader before has parked.  Only brokers at that level write holds, so a hold in
+ * the log (queue_feature) proves the level too. */
 struct share_configs share_partition_configs(const struct share_partition *share)
 {
     return configs_of(share->shard, share->group->id,
@@ -180,7 +181,8 @@ bool share_partition_await_save(struct share_partition *share, struct share_wait
 
 /* ---- The first start offset ---- */
 
-/* The first epoch is random, so that an order for a deleted state does not fit the next one. */
+/* The first state_epoch is random.  A delayed order for a state that was deleted names the old
+ * epoch, and must not match the state that is made anew. */
 void share_partition_begin(struct share_partition *share, int64_t start_offset)
 {
     if (share->phase == SHARE_ABSENT) {
@@ -235,8 +237,9 @@ static void place(struct share_partition *share)
 
 /* ---- The end of a turn ---- */
 
-/* A woken fetch may leave the list, or stay because it wants more bytes.  A mark keeps the place.
- */
+/* Wakes the waiting fetches for which there are records.  wake() may remove its fetch from the
+ * list, or leave it there to wait for more bytes.  So the loop keeps its place with a node of its
+ * own, `mark`. */
 static void serve_fetches(struct share_partition *share)
 {
     struct list_node *node = share->fetches.head.next;

@@ -44,8 +44,8 @@ struct copy {
         SCHEMAS_CURRENT,
         SCHEMAS_CHANGED
     } schemas;                  /* since the present response has come */
-    struct feed *feeds;         /* for each broker of the source, as the next field */
-    struct pollfd *sockets;     /* -1 without a fetch under way */
+    struct feed *feeds;         /* for each broker of the source */
+    struct pollfd *sockets;     /* for each feed; -1 without a fetch under way */
     int32_t *appends_under_way; /* for each broker of the target */
     struct map topics_by_id;
     /* Each has room for all partitions: */
@@ -71,7 +71,8 @@ static bool goes_on(struct mirror *mirror, struct mirror_partition *partition)
         (partition->copy->error.code == WIRE_ERROR_INVALID_RECORD ||
          partition->copy->error.code == WIRE_ERROR_CORRUPT_MESSAGE)) {
         mirror_wait(mirror, "the target refuses a batch of %s", partition->from->topic->name);
-        partition->memory->was_refused = true; /* the next round finds it */
+        partition->memory->was_refused =
+            true; /* in the next round, is_storable() names the batch */
         partition->is_checked = false;
     }
     return mirror_partition_is_copied(partition) &&
@@ -198,7 +199,9 @@ static void send_fetch(struct copy *copy, struct feed *feed)
     }
 }
 
-/* A batch from after the beginning of the round may have a schema that the target lacks. */
+/* Returns false when the source has registered schemas since this round copied them.  A batch that
+ * was written after the round began may use such a schema, so the round then stops at
+ * round_end_offset. */
 static bool has_schemas(struct copy *copy)
 {
     if (copy->schemas == SCHEMAS_UNKNOWN) {
@@ -230,7 +233,7 @@ static bool is_storable(struct mirror *mirror, struct mirror_partition *partitio
 
 /* Returns whether all that the batch depends on is in the target.  Otherwise the partition has
  * reached its limit, or has failed. */
-static bool may_take(struct copy *copy, struct mirror_partition *partition,
+static bool may_copy(struct copy *copy, struct mirror_partition *partition,
                      const struct wire_batch *batch)
 {
     bool has_gap = batch->base_offset > partition->next_offset ||
@@ -256,8 +259,8 @@ static bool may_take(struct copy *copy, struct mirror_partition *partition,
 }
 
 /* Moves the partition behind the whole batches, and returns them.  The target checks them. */
-static struct wire_bytes take_batches(struct copy *copy, struct mirror_partition *partition,
-                                      const struct wire_records *records)
+static struct wire_bytes accept_batches(struct copy *copy, struct mirror_partition *partition,
+                                        const struct wire_records *records)
 {
     struct wire_batch batch;
     int32_t length = 0;
@@ -274,7 +277,7 @@ static struct wire_bytes take_batches(struct copy *copy, struct mirror_partition
         if (!wire_batch_read(&batch, data, (size_t)(records->length - length)) ||
             batch.data == NULL ||
             __builtin_add_overflow(batch.base_offset, batch.last_offset_delta + 1LL, &end_offset) ||
-            !may_take(copy, partition, &batch)) {
+            !may_copy(copy, partition, &batch)) {
             break;
         }
         length += (int32_t)batch.total_bytes;
@@ -284,7 +287,8 @@ static struct wire_bytes take_batches(struct copy *copy, struct mirror_partition
     return (struct wire_bytes){records->data, length};
 }
 
-/* Returns whether the response is that of a source which continues the copy. */
+/* Returns true when the source's log continues the copy.  Returns false after an error, or when
+ * diverging_epoch says that the two logs differ. */
 static bool continues(struct mirror *mirror, struct mirror_partition *partition,
                       const struct fetch_response_partition_data *data)
 {
@@ -293,7 +297,8 @@ static bool continues(struct mirror *mirror, struct mirror_partition *partition,
         return false;
     }
     if (data->diverging_epoch.end_offset >= partition->next_offset) {
-        /* The target notes an epoch before its first batch, which a crash may have lost. */
+        /* The logs agree up to next_offset, and only the epoch was wrong.  The target stores an
+         * epoch before the first batch of that epoch, and a crash may have lost the batch. */
         partition->epoch = data->diverging_epoch.epoch;
     } else if (data->diverging_epoch.end_offset >= 0) {
         mirror_diverge(mirror, partition, data->diverging_epoch.end_offset);
@@ -301,8 +306,8 @@ static bool continues(struct mirror *mirror, struct mirror_partition *partition,
     return data->diverging_epoch.end_offset < 0;
 }
 
-static void take_data(struct copy *copy, struct mirror_partition *partition,
-                      const struct fetch_response_partition_data *data)
+static void handle_partition(struct copy *copy, struct mirror_partition *partition,
+                             const struct fetch_response_partition_data *data)
 {
     struct mirror *mirror = copy->mirror;
     if (!mirror_partition_is_copied(partition) ||
@@ -322,15 +327,19 @@ static void take_data(struct copy *copy, struct mirror_partition *partition,
     if (partition->memory->was_refused) {
         copy->mended[copy->mended_count++] = mirror_mend_batches(mirror, partition, &records);
     }
-    append.records = take_batches(copy, partition, &records);
+    append.records = accept_batches(copy, partition, &records);
     if (data->log_start_offset == data->high_watermark) {
         partition->next_offset =
             MAX(partition->next_offset, MIN(data->high_watermark, partition->limit_offset));
     }
     append.to_offset = partition->next_offset;
-    if (partition->topic->delay_target != NULL) { /* the source deletes what it has forwarded */
+    /* A delay topic deletes what it has forwarded, so its start is progress and goes with the
+     * records.  Any other topic moves its start here only when the source has deleted records that
+     * the target never got.  Otherwise mirror_log_starts.c moves the start after the commits of
+     * groups, because a consumer drops a commit below the start. */
+    if (partition->topic->delay_target != NULL) {
         append.log_start_offset = partition->limit_start_offset;
-    } else if (data->log_start_offset > append.from_offset) { /* any other start waits for a cut */
+    } else if (data->log_start_offset > append.from_offset) {
         append.log_start_offset = data->log_start_offset;
     }
     mirror->copied_offsets += MAX(partition->next_offset - fetch_offset, 0);
@@ -376,7 +385,7 @@ static void receive_fetch(struct copy *copy, struct feed *feed)
         for (int32_t j = 0; topic != NULL && j < row->partitions_count; j++) {
             int32_t index = row->partitions[j].partition_index;
             if (index >= 0 && index < topic->from->partition_count) {
-                take_data(copy, &topic->partitions[index], &row->partitions[j]);
+                handle_partition(copy, &topic->partitions[index], &row->partitions[j]);
             }
         }
     }
@@ -459,7 +468,7 @@ static void prepare(struct copy *copy)
 }
 
 /* Waits for responses, and takes them.  Returns false when no fetch is under way. */
-static bool take_responses(struct copy *copy)
+static bool receive_responses(struct copy *copy)
 {
     struct admin_client *source = &copy->mirror->source;
     bool is_any = false;
@@ -497,7 +506,7 @@ void mirror_copy(struct mirror *mirror, int32_t pass, int64_t deadline_ms)
     for (int32_t i = 0; i < mirror->source.broker_count; i++) {
         send_fetch(&copy, &copy.feeds[i]);
     }
-    while (take_responses(&copy)) {
+    while (receive_responses(&copy)) {
         if (*mirror->wait_reason != 0) {
             copy.deadline_ms = MIN(copy.deadline_ms, units_monotonic_ms() + mirror->retry_ms);
         }

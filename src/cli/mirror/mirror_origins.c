@@ -2,6 +2,9 @@
  *
  * mirror_origins.c -- marks a promoted topic with the source that it came from, and with the sum of
  * its end offsets at the promotion (the config mirror.promoted.from).
+ *
+ * mirror_check.c uses the mark when it cannot compare the last records of the two topics.  If the
+ * source's end offsets still have this sum, the source has taken no record since the promotion.
  */
 #include "cli/mirror/mirror.h"
 
