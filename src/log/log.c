@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/time_units.h"
 #include "log/cache.h"
 #include "log/controls.h"
 #include "log/load.h"
@@ -305,7 +306,7 @@ static bool must_roll(const struct log *log, const struct log_segment *active,
         return false;
     }
     bool is_old = active->created_ns > 0 &&
-                  (now_ns - active->created_ns) / 1000000u >= log->options.segment_ms;
+                  (now_ns - active->created_ns) / NS_PER_MS >= log->options.segment_ms;
     is_old = is_old || (!active->is_new && is_old_by_timestamps(log, active, head));
     uint64_t size_bytes = active->size_bytes + head->total_bytes;
     return is_old || size_bytes > log->options.segment_bytes || size_bytes > UINT32_MAX ||

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/time_units.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -125,7 +126,7 @@ int64_t log_segment_idle_ms(const struct log_segment *segment, int64_t wall_ms, 
 {
     /* The monotonic clock measures appends since the log was opened, because the wall clock may
      * have jumped. */
-    return segment->appended_ns > 0 ? (int64_t)((now_ns - segment->appended_ns) / 1000000u)
+    return segment->appended_ns > 0 ? (int64_t)((now_ns - segment->appended_ns) / NS_PER_MS)
                                     : wall_ms - segment->modified_ms;
 }
 

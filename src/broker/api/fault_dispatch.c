@@ -4,6 +4,7 @@
  */
 #include "broker/api/fault_dispatch.h"
 
+#include "base/time_units.h"
 #include "broker/connection/client.h"
 #include "broker/connection/login.h"
 #include "broker/fault/request_faults.h"
@@ -88,7 +89,7 @@ static void finish(struct request *request, struct wire_writer *body, bool close
     faulty->delay.done = delayed;
     delayed_operation_start(request->shard, &faulty->delay,
                             io_clock_ns(request->shard->loop) +
-                                faulty->longest->delay_ms * 1000000ull);
+                                faulty->longest->delay_ms * NS_PER_MS);
 }
 
 /* Rules spare brokers, the console's reads and writes of records, and `flotilla fault`.  A change

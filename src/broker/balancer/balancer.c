@@ -5,6 +5,7 @@
 #include "broker/balancer/balancer.h"
 
 #include "base/memory.h"
+#include "base/time_units.h"
 #include "base/trace.h"
 #include "broker/balancer/internal_replicas.h"
 #include "broker/controller/controller.h"
@@ -259,7 +260,7 @@ static void plan_if_due(struct broker_shard *shard, uint64_t digest)
         /* Running moves cannot change, so a plan around them would move other replicas in vain. */
         bool evens_out =
             config->auto_balance == AUTO_BALANCE_ALL && count_running(shard).advancing == 0;
-        balancer->auto_plan_ns = now_ns + config->auto_balance_interval_ms * 1000000ULL;
+        balancer->auto_plan_ns = now_ns + config->auto_balance_interval_ms * NS_PER_MS;
         begin_plan(shard, (struct planning_scope){.last_goal = evens_out ? BALANCE_COUNT
                                                                          : BALANCE_LEADER_RACK});
     } else if (digest % 2 == 1) {

@@ -12,12 +12,13 @@
 #ifndef BROKER_CLOCK_AGE_CLOCK_H
 #define BROKER_CLOCK_AGE_CLOCK_H
 
+#include "base/time_units.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
 /* The interval between two retention checks of Kafka. */
-#define AGE_CLOCK_PATIENCE_NS (300ull * 1000 * 1000 * 1000)
-#define AGE_CLOCK_NS_A_MS 1000000
+#define AGE_CLOCK_PATIENCE_NS (300 * NS_PER_SECOND)
 #define AGE_CLOCK_NOTHING_KNOWN INT64_MAX /* there is no data that a wrong clock could delete */
 
 struct age_clock {
@@ -33,7 +34,7 @@ static inline void age_clock_begin(struct age_clock *clock, int64_t wall_ms, uin
 {
     int64_t begin_ms = alive_ms < wall_ms ? alive_ms : wall_ms;
     *clock =
-        (struct age_clock){.lead_ms = begin_ms - (int64_t)(now_ns / AGE_CLOCK_NS_A_MS),
+        (struct age_clock){.lead_ms = begin_ms - (int64_t)(now_ns / NS_PER_MS),
                            .watched_since_ns = alive_ms == AGE_CLOCK_NOTHING_KNOWN ? now_ns : 0};
 }
 
@@ -49,7 +50,7 @@ static inline bool age_clock_is_proven(const struct age_clock *clock, uint64_t n
  * seconds, so that this clock notices jumps of the wall clock. */
 static inline int64_t age_clock_ms(struct age_clock *clock, int64_t wall_ms, uint64_t now_ns)
 {
-    int64_t monotonic_ms = (int64_t)(now_ns / AGE_CLOCK_NS_A_MS);
+    int64_t monotonic_ms = (int64_t)(now_ns / NS_PER_MS);
     int64_t wall_lead_ms = wall_ms - monotonic_ms;
     if (wall_lead_ms <= clock->lead_ms) {
         clock->lead_ms = wall_lead_ms;

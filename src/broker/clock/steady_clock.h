@@ -12,6 +12,7 @@
 #ifndef BROKER_CLOCK_STEADY_CLOCK_H
 #define BROKER_CLOCK_STEADY_CLOCK_H
 
+#include "base/time_units.h"
 #include "broker/clock/age_clock.h"
 
 #include <stdlib.h>
@@ -34,14 +35,14 @@ struct steady_clock {
 /* Returns the time without a jump that does not count yet. */
 static inline int64_t steady_clock_ms(const struct steady_clock *clock, uint64_t now_ns)
 {
-    return (int64_t)(now_ns / AGE_CLOCK_NS_A_MS) + clock->lead_ms;
+    return (int64_t)(now_ns / NS_PER_MS) + clock->lead_ms;
 }
 
 /* The caller asks at least every few seconds. */
 static inline struct time_range steady_clock_read(struct steady_clock *clock, int64_t wall_ms,
                                                   uint64_t now_ns)
 {
-    int64_t monotonic_ms = (int64_t)(now_ns / AGE_CLOCK_NS_A_MS);
+    int64_t monotonic_ms = (int64_t)(now_ns / NS_PER_MS);
     int64_t jump_ms = wall_ms - monotonic_ms - clock->lead_ms;
     if (clock->follows_ns == 0 || llabs(jump_ms) < STEADY_CLOCK_JUMP_MS_MIN) {
         *clock = (struct steady_clock){wall_ms - monotonic_ms, now_ns + AGE_CLOCK_PATIENCE_NS, 0};

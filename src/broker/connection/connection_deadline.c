@@ -8,6 +8,7 @@
  * Locality: the shard of the connection.
  */
 #include "base/min_max.h"
+#include "base/time_units.h"
 #include "broker/connection/connection_internal.h"
 #include "broker/state/broker_shard.h"
 
@@ -42,7 +43,7 @@ static uint64_t check_authentication(struct connection *connection, uint64_t now
         return NEVER;
     }
     uint64_t deadline_ns =
-        connection->opened_ns + shard->config->authentication_timeout_ms * 1000000ull;
+        connection->opened_ns + shard->config->authentication_timeout_ms * NS_PER_MS;
     if (now_ns >= deadline_ns) {
         connection_evict(
             connection, &shard->stats.connection.closed_authentication_timeout,
@@ -96,7 +97,7 @@ static uint64_t check_partial_request(struct connection *connection, uint64_t no
     if (connection->partial_ns == 0) {
         return NEVER;
     }
-    uint64_t allowed_ns = connection->shard->config->request_partial_ms * 1000000ull;
+    uint64_t allowed_ns = connection->shard->config->request_partial_ms * NS_PER_MS;
     if (now_ns >= connection->partial_ns + allowed_ns) {
         prolong_moving_frame(connection, now_ns);
     }
@@ -122,7 +123,7 @@ static uint64_t check_reader(struct connection *connection, uint64_t now_ns)
         connection->sent_seen = sent_bytes;
         connection->sent_seen_ns = now_ns;
     } else if (now_ns - connection->sent_seen_ns >=
-               connection->shard->config->response_stall_ms * 1000000ull) {
+               connection->shard->config->response_stall_ms * NS_PER_MS) {
         connection_refuse(connection, "the client does not read the responses (response_stall_ms)");
     }
     return now_ns + CONNECTION_RECHECK_NS;
@@ -144,7 +145,7 @@ static uint64_t check_silence(struct connection *connection, uint64_t now_ns)
         uint64_t min_ms = container_of(node, struct connection_attachment, node)->idle_ms_min;
         idle_ms = min_ms > idle_ms ? min_ms : idle_ms;
     }
-    uint64_t deadline_ns = since_ns + idle_ms * 1000000ull;
+    uint64_t deadline_ns = since_ns + idle_ms * NS_PER_MS;
     if (now_ns >= deadline_ns) {
         connection_close_now(connection);
     }

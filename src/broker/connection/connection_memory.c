@@ -16,6 +16,7 @@
  * Locality: the shard of the connections; all shards share the limit.
  */
 #include "base/assert.h"
+#include "base/time_units.h"
 #include "broker/connection/connection_internal.h"
 #include "broker/connection/listener.h"
 #include "broker/state/broker_shard.h"
@@ -172,7 +173,7 @@ static void look(struct io_timer *timer)
     }
     uint64_t now_ns = io_now_ns(shard->loop);
     if (memory->held_bytes >= allowance(memory) &&
-        now_ns - memory->moved_ns >= shard->config->response_stall_ms * 1000000ull) {
+        now_ns - memory->moved_ns >= shard->config->response_stall_ms * NS_PER_MS) {
         connection_evict(largest, &shard->stats.connection.closed_request_memory,
                          "its requests hold the most memory while others wait for room "
                          "(requests_bytes_max)");

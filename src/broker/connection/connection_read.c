@@ -14,6 +14,7 @@
  * Locality: the shard of the connection.
  */
 #include "base/task.h"
+#include "base/time_units.h"
 #include "base/trace.h"
 #include "broker/connection/connection_internal.h"
 #include "broker/connection/login.h"
@@ -289,7 +290,7 @@ void connection_unblock_later(struct connection *connection)
 
 void connection_mute(struct connection *connection, uint32_t duration_ms)
 {
-    uint64_t until_ns = io_now_ns(connection->shard->loop) + duration_ms * 1000000ull;
+    uint64_t until_ns = io_now_ns(connection->shard->loop) + duration_ms * NS_PER_MS;
     if (duration_ms > 0 && until_ns > connection->muted_until_ns && !connection->is_closing) {
         connection->muted_until_ns = until_ns;
         connection_watch(connection, until_ns);
@@ -398,9 +399,8 @@ static bool frame_is_whole(struct connection *connection, const uint8_t *input, 
     }
     if (connection->partial_ns == 0) {
         connection->partial_ns = io_now_ns(connection->shard->loop);
-        connection_watch(connection,
-                         connection->partial_ns +
-                             connection->shard->config->request_partial_ms * 1000000ull);
+        connection_watch(connection, connection->partial_ns +
+                                         connection->shard->config->request_partial_ms * NS_PER_MS);
     }
     size_t expected = has_size ? 4 + *size : 4;
     io_stream_expect(connection->stream, expected);

@@ -6,6 +6,7 @@
 
 #include "base/map.h"
 #include "base/memory.h"
+#include "base/time_units.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/metadata_wait.h"
 #include "broker/state/broker_shard.h"
@@ -14,7 +15,7 @@
 
 /* Time for which a broker that does not lead keeps a name.  A broker that is cut off from the
  * controller leader gives up its leaderships much sooner (state/fitness.h). */
-#define FOLLOWER_NS (60 * 1000000000ull)
+#define FOLLOWER_NS (60 * NS_PER_SECOND)
 
 struct deleted_name {
     struct list_node node;

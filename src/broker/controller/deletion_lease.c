@@ -4,6 +4,7 @@
  */
 #include "broker/controller/deletion_lease.h"
 
+#include "base/time_units.h"
 #include "broker/controller/metadata_wait.h"
 #include "broker/peer/cluster_time.h"
 #include "broker/peer/peer_link.h"
@@ -108,7 +109,7 @@ static void renew(struct broker_shard *shard)
         return;
     }
     uint64_t begin_ns = majority_confirmed_ns(shard, &view);
-    int64_t monotonic_ms = (int64_t)(io_now_ns(shard->loop) / AGE_CLOCK_NS_A_MS);
+    int64_t monotonic_ms = (int64_t)(io_now_ns(shard->loop) / NS_PER_MS);
     const struct lease lease = {
         .end_ns = begin_ns > 0 ? begin_ns + METADATA_WAIT_NS : 0,
         .majority_lead_ms = time.earliest_ms - monotonic_ms,

@@ -18,6 +18,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/time_units.h"
 #include "broker/access/access.h"
 #include "broker/call/peer_call.h"
 #include "broker/connection/request.h"
@@ -305,7 +306,7 @@ static struct forward *forward_new(struct broker_shard *shard, int16_t type, int
                                        .body = body,
                                        .client = &forward->client,
                                        .is_forwarded = true};
-    forward->deadline_ns = io_now_ns(shard->loop) + timeout_ms * 1000000ull;
+    forward->deadline_ns = io_now_ns(shard->loop) + timeout_ms * NS_PER_MS;
     list_node_init(&forward->node);
     list_node_init(&forward->message.node);
     forward->message.deliver = deliver_out;

@@ -5,6 +5,7 @@
 #include "broker/coordinator/txn_markers.h"
 
 #include "base/memory.h"
+#include "base/time_units.h"
 #include "base/trace.h"
 #include "broker/route/coordinator_kind.h"
 #include "broker/route/leader_call.h"
@@ -14,7 +15,7 @@
 
 #include <inttypes.h>
 
-#define OVERDUE_NS (30 * 1000000000ull)
+#define OVERDUE_NS (30 * NS_PER_SECOND)
 
 struct marker_call {
     struct leader_call call;

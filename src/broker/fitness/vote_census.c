@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 #include "base/assert.h"
+#include "base/time_units.h"
 #include "broker/controller/controller_members.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/peer/peer_link.h"
@@ -136,7 +137,7 @@ static bool may_be_electing(const struct broker_shard *shard, uint64_t *election
     if (*election_end_ns == 0) {
         uint32_t ms = ELECTED_ELECTION_TIMEOUTS * shard->config->election_ms;
         ms = ms > ELECTED_MS_MIN ? ms : ELECTED_MS_MIN;
-        *election_end_ns = io_now_ns(shard->loop) + ms * 1000000ULL;
+        *election_end_ns = io_now_ns(shard->loop) + ms * NS_PER_MS;
     }
     return io_now_ns(shard->loop) < *election_end_ns;
 }

@@ -5,6 +5,7 @@
 #include "broker/partition/appender.h"
 
 #include "base/array.h"
+#include "base/time_units.h"
 #include "broker/call/peer_notify.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/route/topic_place.h"
@@ -14,7 +15,7 @@
 
 #define VERSION 0
 /* Time for which the leader keeps an attempt.  The sender repeats it after a second. */
-#define ATTEMPT_NS (2 * 1000000000ull)
+#define ATTEMPT_NS (2 * NS_PER_SECOND)
 
 /* The producers that no append uses now.  Each loan raises the epoch, so a partition remembers as
  * many producers of a shard as this shard had appends at one time. */

@@ -15,6 +15,7 @@
 #define BROKER_PARTITION_PARTITION_MARKERS_H
 
 #include "base/list.h"
+#include "base/time_units.h"
 #include "broker/route/scatter.h"
 #include "wire/marker.h"
 
@@ -31,7 +32,7 @@ struct marker_item {
 };
 
 /* An item is done within MARKER_WAIT_NS. */
-#define MARKER_WAIT_NS (5 * 1000000000ull)
+#define MARKER_WAIT_NS (5 * NS_PER_SECOND)
 extern const struct scatter_type marker_scatter_type;
 
 #endif

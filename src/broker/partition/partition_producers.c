@@ -8,6 +8,7 @@
  *
  * Locality: the shard of the partitions.
  */
+#include "base/time_units.h"
 #include "broker/partition/partition_state.h"
 
 #include "broker/state/broker_shard.h"
@@ -46,7 +47,7 @@ void partition_expire_producers(struct partition *partition, int64_t wall_ms)
 {
     struct broker_shard *shard = partition->shard;
     struct dating dating = {replica_group_log(partition->group), wall_ms};
-    int64_t now_ms = (int64_t)(io_now_ns(shard->loop) / 1000000U);
+    int64_t now_ms = (int64_t)(io_now_ns(shard->loop) / NS_PER_MS);
     producer_expire(partition->producers, now_ms, (int64_t)shard->config->producer_id_expiration_ms,
                     write_age_ms, &dating);
     partition_count_producers(partition);

@@ -8,6 +8,7 @@
 #include "broker/partition/partition_transactions.h"
 
 #include "base/assert.h"
+#include "base/time_units.h"
 #include "base/trace.h"
 #include "broker/partition/partition_state.h"
 #include "broker/state/broker_shard.h"
@@ -70,7 +71,8 @@ static bool has_late_transaction(struct partition *partition)
         transactions->oldest_offset = offset;
         transactions->oldest_since_ns = now_ns;
     }
-    uint64_t timeout_ns = (uint64_t)partition->shard->config->transaction_max_timeout_ms * 1000000u;
+    uint64_t timeout_ns =
+        (uint64_t)partition->shard->config->transaction_max_timeout_ms * NS_PER_MS;
     return offset >= 0 && now_ns - transactions->oldest_since_ns > timeout_ns + timeout_ns / 3;
 }
 

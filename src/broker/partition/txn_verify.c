@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/time_units.h"
 #include "broker/route/leader_call.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/internal_topic.h"
@@ -13,7 +14,7 @@
 
 #include <string.h>
 
-#define WAIT_NS (4500 * 1000000ull) /* outlasts the election of a coordinator */
+#define WAIT_NS (4500 * NS_PER_MS) /* outlasts the election of a coordinator */
 
 struct verify_call {
     struct leader_call call;

@@ -4,13 +4,14 @@
  */
 #include "broker/peer/cluster_time.h"
 
+#include "base/time_units.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
 
 #define CLOCKS_MAX 7
 #define CLOCKS_AWAITED 3 /* enough to outvote one */
-#define ANSWERS_NS (2 * 1000000000ull)
+#define ANSWERS_NS (2 * NS_PER_SECOND)
 
 static void insert_ascending(int64_t *times, uint32_t count, int64_t time_ms)
 {

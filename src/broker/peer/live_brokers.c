@@ -4,6 +4,7 @@
  */
 #include "broker/peer/live_brokers.h"
 
+#include "base/time_units.h"
 #include "broker/peer/peer_link.h"
 #include "broker/peer/peer_presence.h"
 #include "broker/state/broker_process.h"
@@ -61,8 +62,7 @@ bool broker_is_long_down(const struct broker_shard *shard, uint32_t broker_id)
 {
     const struct peer_status *status = peer_link_status(shard->links, broker_id);
     return status != NULL && !broker_is_running(shard, broker_id) &&
-           io_now_ns(shard->loop) - status->running_ns >=
-               shard->config->dead_broker_ms * 1000000ULL;
+           io_now_ns(shard->loop) - status->running_ns >= shard->config->dead_broker_ms * NS_PER_MS;
 }
 
 enum fitness broker_own_fitness(const struct broker_shard *shard)

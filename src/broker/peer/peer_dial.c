@@ -9,6 +9,7 @@
 
 #include "base/arena.h"
 #include "base/assert.h"
+#include "base/time_units.h"
 #include "base/trace.h"
 #include "broker/peer/given_up_directories.h"
 #include "broker/peer/peer_guard.h"
@@ -93,7 +94,7 @@ static void on_open(struct io_stream *stream)
     }
     dial->state = PEER_DIAL_GREETING;
     io_timer_start(dial->shard->loop, &dial->timer,
-                   io_now_ns(dial->shard->loop) + dial->connect_ms * 1000000ull);
+                   io_now_ns(dial->shard->loop) + dial->connect_ms * NS_PER_MS);
     dial->greeted_ns = io_clock_ns(dial->shard->loop);
     dial->heard_at_hello = generations_latest(&dial->shard->generations, dial->broker_id);
     say_hello(dial);

@@ -246,7 +246,7 @@ static void link_closed(struct peer_dial *dial, const char *reason, bool process
     }
     if (!link->links->is_stopping && !link->is_unused) {
         io_timer_start(shard->loop, &link->retry,
-                       io_now_ns(shard->loop) + link->backoff_ms * 1000000ull);
+                       io_now_ns(shard->loop) + link->backoff_ms * NS_PER_MS);
         link->backoff_ms =
             link->backoff_ms * 2 < BACKOFF_MAX_MS ? link->backoff_ms * 2 : BACKOFF_MAX_MS;
     }
@@ -265,8 +265,8 @@ static void note_time(struct peer_link *link, const struct peer_ping_response *r
     bool has_time = response->earliest_ms > 0 && response->earliest_ms <= response->latest_ms &&
                     response->latest_ms <= INT64_MAX / 4;
     if (has_time) {
-        int64_t sent_ms = (int64_t)(link->ping_sent_ns / AGE_CLOCK_NS_A_MS);
-        int64_t now_ms = (int64_t)(io_clock_ns(link->links->shard->loop) / AGE_CLOCK_NS_A_MS);
+        int64_t sent_ms = (int64_t)(link->ping_sent_ns / NS_PER_MS);
+        int64_t now_ms = (int64_t)(io_clock_ns(link->links->shard->loop) / NS_PER_MS);
         link->status.earliest_lead_ms = response->earliest_ms - now_ms - 1;
         link->status.latest_lead_ms = response->latest_ms - sent_ms + 1;
     }
@@ -778,7 +778,7 @@ bool peer_link_time(const struct peer_links *links, uint32_t broker_id, struct t
     if (status == NULL || !status->has_time) {
         return false;
     }
-    int64_t now_ms = (int64_t)(io_now_ns(links->shard->loop) / AGE_CLOCK_NS_A_MS);
+    int64_t now_ms = (int64_t)(io_now_ns(links->shard->loop) / NS_PER_MS);
     *time = (struct time_range){now_ms + status->earliest_lead_ms, now_ms + status->latest_lead_ms};
     return true;
 }

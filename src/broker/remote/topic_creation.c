@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/time_units.h"
 #include "base/trace.h"
 #include "broker/access/audit.h"
 #include "broker/connection/request.h"
@@ -158,7 +159,7 @@ static bool may_reach_controller(const struct broker_shard *shard)
 void topic_creation_start(struct topic_creation *creation)
 {
     require(creation->count > 0);
-    creation->deadline_ns = io_now_ns(creation->shard->loop) + WAIT_MS * 1000000ull;
+    creation->deadline_ns = io_now_ns(creation->shard->loop) + WAIT_MS * NS_PER_MS;
 
     struct create_topics_request request;
     create_topics_request_init(&request);

@@ -5,6 +5,7 @@
 #include "broker/route/leader_call.h"
 
 #include "base/array.h"
+#include "base/time_units.h"
 #include "broker/call/peer_notify.h"
 #include "broker/peer/peer_link.h"
 #include "broker/route/leader_table.h"
@@ -12,10 +13,10 @@
 #include "wire/tell_transactions.h"
 
 #define BATCH_MAX 128 /* calls in one message, and responses too */
-#define PAUSE_MIN_NS (5 * 1000000ull)
-#define PAUSE_MAX_NS (250 * 1000000ull)
-#define LOOK_NS (100 * 1000000ull) /* for a new leader, while an attempt is under way */
-#define SILENCE_NS (1000 * 1000000ull)
+#define PAUSE_MIN_NS (5 * NS_PER_MS)
+#define PAUSE_MAX_NS (250 * NS_PER_MS)
+#define LOOK_NS (100 * NS_PER_MS) /* for a new leader, while an attempt is under way */
+#define SILENCE_NS (1000 * NS_PER_MS)
 
 /* All that leaves for one broker in this turn. */
 struct outbox {

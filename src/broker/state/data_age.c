@@ -4,6 +4,7 @@
  */
 #include "broker/state/data_age.h"
 
+#include "base/time_units.h"
 #include "broker/state/broker_process.h"
 
 #define RETRY_MS 1000
@@ -12,7 +13,7 @@
 /* Returns the time of most brokers' clocks, or own_ms while that is unknown. */
 static int64_t majority_time_ms(const struct broker_shard *shard, int64_t own_ms)
 {
-    int64_t monotonic_ms = (int64_t)(io_now_ns(shard->loop) / AGE_CLOCK_NS_A_MS);
+    int64_t monotonic_ms = (int64_t)(io_now_ns(shard->loop) / NS_PER_MS);
     return shard->majority_lead_ms != 0 ? monotonic_ms + shard->majority_lead_ms : own_ms;
 }
 
@@ -39,8 +40,7 @@ bool data_age_has_lease(const struct broker_shard *shard)
 uint64_t data_age_check_pause_ns(const struct broker_shard *shard, uint32_t interval_ms)
 {
     bool has_missed = shard->metadata_is_loaded && !data_age_has_lease(shard);
-    return (uint64_t)(has_missed && interval_ms > RETRY_MS ? RETRY_MS : interval_ms) *
-           AGE_CLOCK_NS_A_MS;
+    return (uint64_t)(has_missed && interval_ms > RETRY_MS ? RETRY_MS : interval_ms) * NS_PER_MS;
 }
 
 int64_t data_age_deletion_time_ms(struct broker_shard *shard)

@@ -15,12 +15,13 @@
 #define BROKER_VALIDATION_SUBJECT_CACHE_H
 
 #include "base/list.h"
+#include "base/time_units.h"
 #include "broker/state/shard_service.h"
 #include "wire/schema_id.h"
 
 /* Ages of a copy, from the beginning of its listing. */
-#define SUBJECT_REFRESH_NS (5 * 1000000000ull) /* a use starts the next listing */
-#define SUBJECT_EXPIRY_NS (30 * 1000000000ull) /* the copy proves nothing any more */
+#define SUBJECT_REFRESH_NS (5 * NS_PER_SECOND) /* a use starts the next listing */
+#define SUBJECT_EXPIRY_NS (30 * NS_PER_SECOND) /* the copy proves nothing any more */
 
 struct partition;
 struct subject;

@@ -18,6 +18,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/time_units.h"
 #include "base/trace.h"
 #include "io/file_pool.h"
 #include "log/cache.h"
@@ -111,7 +112,7 @@ static bool is_old(const struct log *log, const struct log_segment *segment,
 {
     uint64_t since_ns =
         segment->created_ns > 0 ? io_now_ns(log->stream->loop) - segment->created_ns : 0;
-    return since_ns / 1000000u > (uint64_t)rules->max_lag_ms ||
+    return since_ns / NS_PER_MS > (uint64_t)rules->max_lag_ms ||
            age_ms(log, segment, now_ms) > rules->max_lag_ms ||
            (!segment->is_new && began_long_ago(log, segment, rules->max_lag_ms, now_ms));
 }

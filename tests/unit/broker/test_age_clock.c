@@ -14,7 +14,7 @@
 
 #define SECOND_MS 1000
 #define DAY_MS (86400 * SECOND_MS)
-#define PATIENCE_MS ((int64_t)(AGE_CLOCK_PATIENCE_NS / AGE_CLOCK_NS_A_MS))
+#define PATIENCE_MS ((int64_t)(AGE_CLOCK_PATIENCE_NS / NS_PER_MS))
 #define TODAY_MS 1700000000000
 
 static struct age_clock ages;
@@ -22,8 +22,7 @@ static int64_t true_ms; /* since the machine started */
 
 static int64_t look(int64_t wall_off_ms)
 {
-    return age_clock_ms(&ages, TODAY_MS + true_ms + wall_off_ms,
-                        (uint64_t)true_ms * AGE_CLOCK_NS_A_MS) -
+    return age_clock_ms(&ages, TODAY_MS + true_ms + wall_off_ms, (uint64_t)true_ms * NS_PER_MS) -
            TODAY_MS - true_ms;
 }
 
@@ -41,7 +40,7 @@ static int64_t pass(int64_t duration_ms, int64_t wall_off_ms)
 static void start(int64_t wall_off_ms, int64_t alive_ms)
 {
     true_ms = 5 * SECOND_MS;
-    age_clock_begin(&ages, TODAY_MS + true_ms + wall_off_ms, (uint64_t)true_ms * AGE_CLOCK_NS_A_MS,
+    age_clock_begin(&ages, TODAY_MS + true_ms + wall_off_ms, (uint64_t)true_ms * NS_PER_MS,
                     alive_ms);
 }
 
@@ -97,19 +96,19 @@ static void test_a_clock_is_proven_by_data_or_patience(void **state)
 {
     (void)state;
     start(0, TODAY_MS - DAY_MS);
-    assert_true(age_clock_is_proven(&ages, (uint64_t)true_ms * AGE_CLOCK_NS_A_MS));
+    assert_true(age_clock_is_proven(&ages, (uint64_t)true_ms * NS_PER_MS));
     start(20ll * DAY_MS, AGE_CLOCK_NOTHING_KNOWN);
     pass(PATIENCE_MS - SECOND_MS, 20ll * DAY_MS);
-    assert_false(age_clock_is_proven(&ages, (uint64_t)true_ms * AGE_CLOCK_NS_A_MS));
+    assert_false(age_clock_is_proven(&ages, (uint64_t)true_ms * NS_PER_MS));
     pass(SECOND_MS, 20ll * DAY_MS);
-    assert_true(age_clock_is_proven(&ages, (uint64_t)true_ms * AGE_CLOCK_NS_A_MS));
+    assert_true(age_clock_is_proven(&ages, (uint64_t)true_ms * NS_PER_MS));
 }
 
 static void the_steady_clock_follows_only_jumps_that_last(void **state)
 {
     (void)state;
     const int64_t begin_ms = 1800000000000;
-    const int64_t patience_ms = AGE_CLOCK_PATIENCE_NS / AGE_CLOCK_NS_A_MS;
+    const int64_t patience_ms = AGE_CLOCK_PATIENCE_NS / NS_PER_MS;
     static const int64_t jumps_ms[] = {3600000, -3600000};
     for (size_t i = 0; i < 2; i++) {
         struct steady_clock clock = {0};
@@ -117,8 +116,7 @@ static void the_steady_clock_follows_only_jumps_that_last(void **state)
             bool has_jumped = (ms > 5000 && ms < patience_ms) || ms > 2 * patience_ms;
             int64_t wall_ms = begin_ms + ms + (has_jumped ? jumps_ms[i] : 0);
             int64_t steady_ms = ms >= 3 * patience_ms ? wall_ms : begin_ms + ms;
-            struct time_range time =
-                steady_clock_read(&clock, wall_ms, (uint64_t)ms * AGE_CLOCK_NS_A_MS);
+            struct time_range time = steady_clock_read(&clock, wall_ms, (uint64_t)ms * NS_PER_MS);
             assert_int_equal(time.earliest_ms, wall_ms < steady_ms ? wall_ms : steady_ms);
             assert_int_equal(time.latest_ms, (wall_ms > steady_ms ? wall_ms : steady_ms) + 1);
         }
@@ -136,7 +134,7 @@ static void a_second_jump_does_not_inherit_the_age_of_the_first(void **state)
         for (int64_t ms = 0; ms < PATIENCE_MS + 60000; ms += 1000) {
             int64_t off_ms = ms == 0 ? 0 : ms < PATIENCE_MS - 5000 ? first_ms : second_ms;
             struct time_range time =
-                steady_clock_read(&clock, begin_ms + ms + off_ms, (uint64_t)ms * AGE_CLOCK_NS_A_MS);
+                steady_clock_read(&clock, begin_ms + ms + off_ms, (uint64_t)ms * NS_PER_MS);
             assert_in_range(begin_ms + ms, time.earliest_ms - 50, time.latest_ms + 50);
         }
     }

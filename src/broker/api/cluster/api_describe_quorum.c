@@ -9,6 +9,7 @@
  *
  * Locality: shard 0.
  */
+#include "base/time_units.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/controller/controller.h"
@@ -36,7 +37,7 @@ static int64_t time_of(const struct quorum *quorum, uint64_t ns_ago)
     if (ns_ago == UINT64_MAX) {
         return -1;
     }
-    return io_wall_ms(quorum->request->shard->loop) - (int64_t)(ns_ago / 1000000u);
+    return io_wall_ms(quorum->request->shard->loop) - (int64_t)(ns_ago / NS_PER_MS);
 }
 
 static void add_state(struct quorum *quorum, const struct replica_member_view *member)

@@ -5,6 +5,7 @@
  *
  * Locality: the shard of the request.
  */
+#include "base/time_units.h"
 #include "broker/access/audit.h"
 #include "broker/api/api.h"
 #include "broker/partition/partition_scatter.h"
@@ -57,6 +58,6 @@ void api_delete_records(struct request *request, struct delete_records_request *
         }
     }
     int32_t wait_ms = body->timeout_ms < WAIT_MS_MAX ? body->timeout_ms : WAIT_MS_MAX;
-    scatter->deadline_ns = request->received_ns + (wait_ms > 0 ? (uint64_t)wait_ms * 1000000u : 0);
+    scatter->deadline_ns = request->received_ns + (wait_ms > 0 ? (uint64_t)wait_ms * NS_PER_MS : 0);
     scatter_send(scatter, &delete_scatter_type, gathered);
 }

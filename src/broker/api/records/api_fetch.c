@@ -16,6 +16,7 @@
  * Locality: the shard of the request.
  */
 #include "base/assert.h"
+#include "base/time_units.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/records/fetch_result.h"
@@ -246,7 +247,7 @@ static uint64_t deadline_of(const struct fetch_work *work)
     if (work->body->min_bytes <= 0 || has_errors(work)) {
         wait_ms = 0; /* errors do not wait */
     }
-    return work->result.request->received_ns + (uint64_t)wait_ms * 1000000u;
+    return work->result.request->received_ns + (uint64_t)wait_ms * NS_PER_MS;
 }
 
 /* Makes the rows, from the session or from the request, and sends them to their shards. */

@@ -8,6 +8,7 @@
  *
  * Locality: the shard of the request.
  */
+#include "base/time_units.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/leader_endpoints.h"
@@ -337,7 +338,7 @@ void api_produce(struct request *request, struct produce_request *body)
     int64_t timeout_ms = body->timeout_ms;
     timeout_ms = timeout_ms < 0 ? 0 : timeout_ms > WAIT_MS_MAX ? WAIT_MS_MAX : timeout_ms;
     produce->received_ns = request->received_ns;
-    produce->scatter.deadline_ns = request->received_ns + (uint64_t)timeout_ms * 1000000u;
+    produce->scatter.deadline_ns = request->received_ns + (uint64_t)timeout_ms * NS_PER_MS;
     produce->frame = request->frame;
     produce->transactional_id = body->transactional_id;
     produce->adds_partitions = request->version >= ADDS_PARTITIONS_MIN_VERSION;

@@ -5,6 +5,7 @@
  *
  * Locality: shard 0.
  */
+#include "base/time_units.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/topic/delay_access.h"
@@ -269,7 +270,7 @@ static void await_names(struct topic_growth *growth, int32_t timeout_ms)
                                                       : timeout_ms;
     *wait = (struct name_wait){{.holds = name_wait_holds, .done = name_wait_done}, growth};
     delayed_operation_start(request->shard, &wait->condition,
-                            io_now_ns(request->shard->loop) + (uint64_t)wait_ms * 1000000u);
+                            io_now_ns(request->shard->loop) + (uint64_t)wait_ms * NS_PER_MS);
 }
 
 void api_create_topics(struct request *request, struct create_topics_request *body)

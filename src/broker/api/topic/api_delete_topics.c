@@ -8,6 +8,7 @@
  *
  * Locality: shard 0.
  */
+#include "base/time_units.h"
 #include "broker/access/access.h"
 #include "broker/access/audit.h"
 #include "broker/api/api.h"
@@ -182,7 +183,7 @@ void api_delete_topics(struct request *request, struct delete_topics_request *bo
         return;
     }
     int32_t wait_ms = body->timeout_ms < WAIT_MS_MAX ? body->timeout_ms : WAIT_MS_MAX;
-    deletion->wait_ns = wait_ms > 0 ? (uint64_t)wait_ms * 1000000u : 0;
+    deletion->wait_ns = wait_ms > 0 ? (uint64_t)wait_ms * NS_PER_MS : 0;
     deletion->write.awaits_brokers = wait_ms > 0;
     resolve_all(deletion, body);
     metadata_write_run(&deletion->write);

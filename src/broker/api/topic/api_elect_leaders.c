@@ -10,6 +10,7 @@
  * Locality: shard 0.
  */
 #include "base/map.h"
+#include "base/time_units.h"
 #include "broker/access/access.h"
 #include "broker/access/audit.h"
 #include "broker/api/api.h"
@@ -167,7 +168,7 @@ static void wait_for_leaders(struct election_work *work)
 {
     struct broker_shard *shard = work->request->shard;
     int32_t wait_ms = work->body->timeout_ms < WAIT_MS_MAX ? work->body->timeout_ms : WAIT_MS_MAX;
-    uint64_t wait_ns = wait_ms > 0 ? (uint64_t)wait_ms * 1000000u : 0;
+    uint64_t wait_ns = wait_ms > 0 ? (uint64_t)wait_ms * NS_PER_MS : 0;
     struct map seen;
     map_init(&seen);
     for (uint32_t i = 0; i < work->waiting_count; i++) {

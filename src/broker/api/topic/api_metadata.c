@@ -9,6 +9,7 @@
  *
  * Locality: the shard of the request.
  */
+#include "base/time_units.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/leader_endpoints.h"
@@ -330,7 +331,7 @@ static void wait_for_leaders(struct metadata_work *work)
     work->leaders.holds = are_elections_over;
     work->leaders.done = waited_for_leaders;
     delayed_operation_start(shard, &work->leaders,
-                            io_now_ns(shard->loop) + leader_wait_ms(work) * 1000000ull);
+                            io_now_ns(shard->loop) + leader_wait_ms(work) * NS_PER_MS);
 }
 
 /* ---- Waiting for news of a dead leader ---- */
@@ -381,7 +382,7 @@ static void respond_with_leaders(struct metadata_work *work)
     work->notice.holds = never_holds;
     work->notice.done = waited_for_notice;
     delayed_operation_start(shard, &work->notice,
-                            io_now_ns(shard->loop) + DEATH_NOTICE_MS * 1000000ull);
+                            io_now_ns(shard->loop) + DEATH_NOTICE_MS * NS_PER_MS);
 }
 
 /* ---- Creating missing topics ---- */

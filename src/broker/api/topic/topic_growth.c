@@ -9,6 +9,7 @@
 #include "broker/api/topic/topic_growth.h"
 
 #include "base/assert.h"
+#include "base/time_units.h"
 #include "broker/access/access.h"
 #include "broker/access/audit.h"
 #include "broker/controller/controller.h"
@@ -39,7 +40,7 @@ void topic_growth_run(struct topic_growth *growth, int32_t timeout_ms, bool vali
     write->validate_only = validate_only;
     write->awaits_brokers = timeout_ms > 0;
     write->deadline_ns = io_now_ns(write->request->shard->loop) +
-                         (uint64_t)(timeout_ms > 0 ? timeout_ms : 0) * 1000000u;
+                         (uint64_t)(timeout_ms > 0 ? timeout_ms : 0) * NS_PER_MS;
     if (write->count > TOPICS_MAX) {
         metadata_write_refuse(write, WIRE_ERROR_POLICY_VIOLATION,
                               "A request may create at most 10000 topics: send several requests.");
@@ -105,7 +106,7 @@ void topic_growth_committed(struct metadata_write *write, uint32_t position,
                                 write->deadline_ns, topic_growth_started, item);
     } else {
         controller_start_groups(shard, change->topic, change->first_new_partition,
-                                io_now_ns(shard->loop) + START_MS * 1000000ull, started_unattended,
+                                io_now_ns(shard->loop) + START_MS * NS_PER_MS, started_unattended,
                                 NULL);
     }
 }
