@@ -10,10 +10,9 @@ from cluster import BUILD, wait_for
 from levels import released_broker, use_program
 from mock_bucket import MockBucket, hang_up
 from archiving.test_backups import Archive
-from archiving.test_tier_uploads import TOPIC, Tiered
+from archiving.test_tier_uploads import LISTINGS, TOPIC, Tiered
 
 KEEPS_SEGMENTS = {"local.retention.ms": -2}
-LISTINGS = 'flotilla_archive_requests_total{operation="list"}'
 
 
 @pytest.fixture

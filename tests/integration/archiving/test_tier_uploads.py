@@ -11,6 +11,7 @@ from messages import batch, batches
 from transactional import Brokers, Producer, decode, first_error, succeed, visible
 
 TOPIC = "tiered"
+LISTINGS = 'flotilla_archive_requests_total{operation="list"}'
 INVALID_CONFIG, KAFKA_STORAGE_ERROR = 40, 56
 TOPIC_RESOURCE, BROKER_RESOURCE = 2, 4
 EARLIEST = -2
@@ -228,20 +229,23 @@ def test_records_stay_on_disk_while_the_archive_is_away(make_tiered):
 
 
 def test_replicas_keep_their_records_when_the_directory_is_not_shared(make_cluster, tmp_path):
-    cluster = make_cluster(size=3, retention_check_ms=100, leader_balance="false")
+    cluster = make_cluster(size=3, retention_check_ms=100, leader_balance="false", archive_delete_delay_ms=100,
+                           archive_orphan_retention_ms=100)
     for number, broker in cluster.brokers.items():
         broker.extra["archive_url"] = f"file://{tmp_path}/archive{number}"
     tiered = Tiered(lambda **_: cluster, None).create()
-    marker, = wait_for(lambda: list(tmp_path.glob("archive*/*/owner/*/[0-9]*")), "the claim")
+    marker = wait_for(lambda: list(tmp_path.glob("archive*/*/owner/*/[0-9]*")), "the claim")[0]
     uploader = int(marker.parents[3].name.removeprefix("archive"))  # the others miss the marker, and upload nothing
-    cluster.tool("topic", "reassign", TOPIC, "--replicas", ",".join(map(str, sorted(cluster.brokers, key=lambda n: n != uploader))), "--wait")
+    others = cluster.brokers.keys() - {uploader}
+    cluster.tool("topic", "reassign", TOPIC, "--replicas", ",".join(map(str, [uploader, *others])), "--wait")
     wait_for(lambda: cluster.tool("topic", "elect", TOPIC, check=False) and cluster.leader_of(TOPIC).number == uploader, "the leader")
     tiered.produce(5)
     wait_for(lambda: tiered.local_starts()[uploader] == tiered.end, "the broker that has uploaded drops its segments")
-    for number in cluster.brokers.keys() - {uploader}:
+    for number in others:
         broker = cluster.brokers[number]
         broker.wait_for_log("archive_url must name the same place on all brokers")
-        wait_for(lambda broker=broker: broker.metric("flotilla_remote_read_errors_total") >= 5, "retention has looked again")
+        listings = broker.metric(LISTINGS)
+        wait_for(lambda broker=broker, before=listings: broker.metric(LISTINGS) >= before + 5, "retention has looked again")
         assert tiered.local_starts()[number] < tiered.end
 
 
