@@ -5,6 +5,9 @@
  *
  * A marker is an object whose key says all:  <cluster id>/owner/<archive id>/<epoch>-<token>
  *
+ * The archive id comes from the data directory of the cluster's first founder.  So a new cluster
+ * with an old name is not fenced by the markers of its predecessor.
+ *
  * Does no I/O.  Locality: plain data.
  */
 #ifndef ARCHIVE_CLAIM_H

@@ -7,6 +7,10 @@
  * lies outside `groups`, and so can.  Its entries claim only what was durable already, so a stale
  * or invalid entry weakens the check and never raises a false alarm.
  *
+ * An intact log never has less than its entry.  Terms never fall, committed entries are never
+ * truncated, and a snapshot is replaced only by a later one.  Only a later leader can truncate the
+ * saved index, so that number no longer counts once the log has seen a later term or a truncation.
+ *
  * The file consists of pages.  The first page names the owner, and has room for the owner's
  * generations.  Each further page holds entries, and belongs to one shard.
  *

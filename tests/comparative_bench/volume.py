@@ -1,7 +1,10 @@
 """A volume of the benchmark's own: XFS on a loop device, with or without a cap. Needs root.
 
 The file system of a capped volume reaches the device through a second loop device and bench_relay. The relay is the only
-process of a new control group, so one cap meets all writes, whoever began them."""
+process of a new control group, so one cap meets all writes, whoever began them.
+
+After `kill -9` of the benchmark, end the brokers, unmount build-race/tmp*/volume, and remove the control group
+flotilla-race-*."""
 import contextlib
 import dataclasses
 import fcntl

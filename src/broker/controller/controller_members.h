@@ -7,6 +7,7 @@
  * that have not registered yet keep their votes.  No other broker is a member.
  *  - Up to three brokers all vote, of four brokers three, of more brokers five.  Leaving brokers do
  *    not count.  Learners that have the whole log become voters when that leads to an odd number.
+ *    An even number of voters would tolerate no further failure.
  *  - The voters are spread over racks.  Three vote if that makes them survive any rack, and five
  * would not.
  *  - A voter of a crowded rack, or one that stays down, is replaced: the new one is promoted first.

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * restore.h -- the steps that bring a back-up into a cluster
+ * restore.h -- the steps that bring a backup into a cluster
  * (docs/internals/design/backup.md#restore).
  *
  * The topics are mirror topics until the last step, so an unfinished restore takes no writes and
- * runs no retention.  Each step may be repeated, and the tool keeps no state of its own.
+ * runs no retention.  Each step may be repeated, and the tool keeps no state of its own.  Quotas come
+ * late, because they would slow the tool down.
  *
  * All functions return false after a message.
  *
