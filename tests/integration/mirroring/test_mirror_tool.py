@@ -17,7 +17,7 @@ from shell import Shell
 from slow_link import SlowLink
 from transactional import Producer, succeed
 
-# The rights of docs/guides/MOVING_FROM_KAFKA.md, less some that docs/internals/design/mirror.md calls optional.
+# The rights of docs/guides/MOVING_FROM_KAFKA.md, less some that it calls optional.
 RIGHTS = {"old": ["read,describe-configs --topic '*'", "describe --group '*' --cluster"],
           "new": ["alter --cluster", "create,read,write,alter,alter-configs --topic '*'", "read --group '*'"]}
 

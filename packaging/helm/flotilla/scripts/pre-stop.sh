@@ -29,5 +29,5 @@ until cluster may-stop "$BROKER_ID" --admin "$host:9644" --wait 3s --allow-unrep
     fi
 done
 
-# A drain needs feature level 8 and a valid password. Without one, the broker transfers its leaderships while it stops.
+# A drain needs a valid password. Without one, the broker transfers its leaderships while it stops.
 cluster drain "$BROKER_ID" --until-restart --wait 8s || true
