@@ -65,7 +65,7 @@ static void log_turn(struct io_turn_meter *meter, enum trace_level level, uint64
                      struct io_usage used)
 {
     struct task_time longest = task_meter_longest(&meter->tasks);
-    char function[32] = "";
+    char function[32] = ""; /* an address that `addr2line -fe flotillad` resolves */
     if (longest.task.function != 0) {
         snprintf(function, sizeof function, " function=0x%" PRIxPTR,
                  longest.task.function - (uintptr_t)program_start);

@@ -4,8 +4,11 @@
  * (docs/internals/design/backup.md#restore).
  *
  * The topics are mirror topics until the last step, so an unfinished restore takes no writes and
- * runs no retention.  Each step may be repeated, and the tool keeps no state of its own.  Quotas come
- * late, because they would slow the tool down.
+ * runs no retention.  Each step may be repeated, and the tool keeps no state of its own.
+ * Quotas come late, because they would slow the tool down.
+ *
+ * Before it promotes several topics, the tool leaves a note in the config mirror.error.  A second
+ * run that finds it only promotes, and so rewinds no group that has begun to read.
  *
  * All functions return false after a message.
  *
