@@ -8,7 +8,16 @@
  * An object covers a range of committed offsets.  Its batches ascend and may leave gaps, as in a
  * compacted log.  A chunk is a run of whole batches that a reader can fetch and check by itself.
  * The trailer lists the chunks, the term starts, and the transactions that a consumer with
- * read_committed must know.  docs/internals/design/formats.md has the layout.
+ * read_committed must know.  Its fields follow, big-endian, each with its size in bytes:
+ *
+ *     head              "FLOB" 4, version 2, first offset 8, end offset 8, and the counts of the
+ *                       next three parts, 4 each
+ *     each chunk        end offset 8, largest timestamp 8, size 4, CRC-32C of the first 21 bytes
+ *                       of its batches 4
+ *     each term start   offset 8, term 4
+ *     each transaction  that is aborted and overlaps the range: producer id 8, first offset 8,
+ *                       offset of the marker 8
+ *     end               size of the trailer 4, CRC-32C of the trailer up to here 4
  *
  * Checksums form a chain.  The description of an object (struct archive_object) stands in a Raft
  * log or a manifest, and has the checksum of the trailer.  The trailer has one for the heads of
