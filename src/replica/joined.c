@@ -117,7 +117,11 @@ bool replica_group_is_log_rejected(struct replica_group *group)
     if (!awaits_verdict(group) || !raft_is_vote_proven(group->raft)) {
         return false;
     }
-    enum applier_verdict verdict = group->applier_type->judge_doubtful_log(group->applier);
+    /* A single voter may have a damaged batch that nobody has read yet.  It could then not fill an
+     * empty replica, and this log would be the only whole one. */
+    enum applier_verdict verdict = raft_membership(group->raft)->voter_count > 1
+                                       ? group->applier_type->judge_doubtful_log(group->applier)
+                                       : APPLIER_KEEPS_LOG;
     group->is_log_kept = verdict == APPLIER_KEEPS_LOG;
     return verdict == APPLIER_REPLACES_LOG;
 }

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/budget.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "base/task.h"
 #include "base/trace.h"
 #include "broker/partition/partition_hold.h"
@@ -111,7 +112,11 @@ static struct partition *choose(struct broker_shard *shard)
         const struct log_compaction_extent extent = measure(partition);
         clean_bytes += extent.clean_bytes;
         dirty_bytes += extent.dirty_bytes;
-        if (!extent.is_due) {
+        /* A log that came back in doubt may be behind the floor, and have values that are deleted.
+         */
+        bool is_behind =
+            extent.dirty_offset < min_u64(extent.end_offset, partition->tombstone_floor);
+        if (!extent.is_due && !is_behind) {
             continue;
         }
         double ratio =

@@ -289,16 +289,17 @@ def test_a_disk_that_comes_back_keeps_no_value_whose_tombstone_the_others_have_r
     assert [path.name for path in third.directory.glob("groups/*.damaged-*")] == ["1001.damaged-1"]
 
 
-@pytest.mark.parametrize("segment_ms", [1, 3600000])
-def test_the_good_one_of_two_copies_takes_over_from_a_leader_with_a_damaged_batch(make_cluster, segment_ms):
+@pytest.mark.slow
+@pytest.mark.parametrize("config", ["segment.ms=1", "cleanup.policy=compact"])
+def test_the_good_one_of_two_copies_takes_over_from_a_leader_with_a_damaged_batch(make_cluster, config):
     cluster = make_cluster(tls=False).start()
     wait_for_level(cluster, NEWEST)
     first, third = cluster.brokers[1], cluster.brokers[3]
     values = ["first", "precious", "last"]
-    cluster.tool("topic", "create", "pair", "-p", 1, "-r", 3, "-c", f"segment.ms={segment_ms}")
+    cluster.tool("topic", "create", "pair", "-p", 1, "-r", 3, "-c", config)
     cluster.tool("topic", "reassign", "pair", "--replicas", "1,3", "--wait")
     for value in values:
-        cluster.tool("produce", "pair", "-v", value)
+        cluster.tool("produce", "pair", "-k", value[0], "-v", value)
     wait_for(lambda: cluster.replicas_agree("pair") and stores(third, b"last"), "both copies")
     first.stop()
     third.stop()
