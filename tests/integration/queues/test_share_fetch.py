@@ -111,6 +111,23 @@ def test_a_session_serves_every_connection_of_its_member(make_queue):
     assert worker.acknowledge() == NO_SESSION
 
 
+def test_a_fetch_that_outlives_its_session_keeps_no_records(make_queue):
+    queue = make_queue(share_record_lock_duration_ms=60000)
+    worker = queue.worker()
+    queue.send(1)
+    assert worker.take() == [(0, 0, 1)]
+    assert worker.acknowledge((0, 0, ACCEPT)) == 0
+    waiting, worker.client = worker.client, queue.worker().client
+    waiting.post("share_fetch", 2, group_id=queue.name, member_id=worker.member, share_session_epoch=worker.epoch,
+                 max_records=9, min_bytes=1, max_wait_ms=30000)
+    worker.epoch += 1
+    wait_for(lambda: worker.acknowledge() == 0, "the fetch has used its epoch")
+    assert worker.acknowledge(share_session_epoch=-1) == 0
+    queue.send(1)
+    assert waiting.take("share_fetch", 2)["responses"] == []
+    assert queue.worker().take_offsets(1)[0][0] == 1
+
+
 def test_a_session_that_is_opened_again_keeps_its_records_and_leaves_its_old_connection(make_cluster):
     cluster = make_cluster(size=1, tls=False, share_sessions_max=1, **KEYS).start()
     queue = Queue(Brokers.of(cluster), "jobs", share_record_lock_duration_ms=60000)

@@ -189,18 +189,38 @@ static void finish(struct share_request *work)
     work->respond(work, WIRE_ERROR_NONE);
 }
 
+/* Another connection may have ended the session while this fetch waited.  The records that the
+ * fetch has acquired since then would stay locked until their locks expire. */
+static void session_checked(struct share_visit *visit, enum wire_error error)
+{
+    struct share_request *work = container_of(visit, struct share_request, visit);
+    if (error != WIRE_ERROR_NONE || visit->owner != work->share.holder.owner) {
+        share_session_release(work->request->shard, work->share.group_id, work->share.holder.owner);
+        for (uint32_t i = 0; i < work->row_count; i++) {
+            share_item_withhold(&work->rows[i].item, work->rows[i].item.head.error);
+        }
+    }
+    finish(work);
+}
+
 static void gathered(struct scatter *scatter)
 {
     struct share_request *work = container_of(scatter, struct share_request, share.scatter);
     bool is_final =
         work->is_second_round || work->share.first == NULL || work->request->connection_is_gone;
+    bool has_records = false;
     for (uint32_t i = 0; i < work->row_count; i++) {
         struct share_row *row = &work->rows[i];
-        is_final = is_final || row->item.fetched != NULL;
+        has_records = has_records || row->item.fetched != NULL;
         row->item.head.raft_group_id = row->item.fetches ? row->raft_group_id : 0;
         if (row->item.head.error != WIRE_ERROR_NONE) {
             scatter->deadline_ns = work->request->received_ns; /* errors do not wait */
         }
+    }
+    if (has_records) {
+        work->visit.done = session_checked;
+        share_session_look(&work->visit);
+        return;
     }
     if (is_final) {
         finish(work);

@@ -161,7 +161,9 @@ static void serve_here(struct broker_shard *shard, struct share_visit *visit)
         return;
     }
     visit->owner = session->owner;
-    if (visit->epoch == SHARE_EPOCH_OPEN || visit->epoch == SHARE_EPOCH_CLOSE) {
+    if (visit->only_looks) {
+        visit->error = WIRE_ERROR_NONE;
+    } else if (visit->epoch == SHARE_EPOCH_OPEN || visit->epoch == SHARE_EPOCH_CLOSE) {
         free_session(session);
         visit->error = WIRE_ERROR_NONE;
     } else {
@@ -222,9 +224,23 @@ static void returned(struct shard_call *call)
     if (visit->owner == 0 && next != broker_shard_id(call->origin)) {
         shard_call_send(call, next, perform);
     } else {
-        visit->done(visit, visit->epoch == SHARE_EPOCH_OPEN ? open_session(call->origin, visit)
-                                                            : visit->error);
+        bool opens = visit->epoch == SHARE_EPOCH_OPEN && !visit->only_looks;
+        visit->done(visit, opens ? open_session(call->origin, visit) : visit->error);
     }
+}
+
+static void search(struct share_visit *visit)
+{
+    visit->owner = 0;
+    visit->error = WIRE_ERROR_SHARE_SESSION_NOT_FOUND;
+    shard_call_init(&visit->call, visit->request, returned);
+    shard_call_send(&visit->call, broker_shard_id(visit->request->shard), perform);
+}
+
+void share_session_look(struct share_visit *visit)
+{
+    visit->only_looks = true;
+    search(visit);
 }
 
 void share_session_visit(struct share_visit *visit)
@@ -242,7 +258,5 @@ void share_session_visit(struct share_visit *visit)
     memcpy(key + head_bytes, visit->member_id.data, member_bytes);
     memcpy(key + head_bytes + member_bytes, visit->group_id.data, (size_t)visit->group_id.length);
     visit->key = (struct wire_string){key, (int32_t)bytes};
-    visit->error = WIRE_ERROR_SHARE_SESSION_NOT_FOUND;
-    shard_call_init(&visit->call, visit->request, returned);
-    shard_call_send(&visit->call, broker_shard_id(visit->request->shard), perform);
+    search(visit);
 }
