@@ -134,12 +134,23 @@ static void write_next(struct coordinator_write *write, enum wire_error error)
     (void)consumer_group_drop_if_idle(group);
 }
 
+static void journal_written(void *request, enum wire_error error)
+{
+    struct coordinator_write *write = request;
+    write->done(write, error);
+}
+
+/* A group of another kind has the departure in its journal. */
 void consumer_keep_departures(struct consumer_table *table, struct wire_string group_id,
                               struct coordinator_write *write)
 {
     struct consumer_group *group = consumer_group_find(table, group_id);
     if (group == NULL) {
         write->done(write, WIRE_ERROR_NONE);
+        return;
+    }
+    if (!consumer_group_is_classic(group)) {
+        consumer_journal_respond(group, journal_written, write);
         return;
     }
     bool is_writing = group->departures != NULL;

@@ -203,6 +203,20 @@ def test_tool_console_and_metrics_show_the_group(single, brokers):
 
 # ---- Three brokers ----
 
+def test_a_classic_member_of_a_mixed_group_has_not_left_before_the_log_has_it(make_cluster):
+    cluster = make_cluster(**KEYS).start()
+    cluster.create_topic("work", partitions=2)
+    brokers = Brokers.of(cluster)
+    classic = ClassicMember(brokers, "mixed", "work", 2)
+    settle(2, Member(brokers, "mixed", "work"), classic)
+    coordinator = cluster.leader_of("__consumer_offsets")
+    with Client(coordinator.kafka_port) as client:
+        for broker in cluster.brokers.values():
+            if broker is not coordinator:
+                broker.kill()
+        assert first_error(client.ask("leave_group", 4, group_id="mixed", members=[{"member_id": classic.id}])) != 0
+
+
 def test_a_rebalance_across_racks_outlasts_its_coordinator(make_cluster):
     cluster = make_cluster(**KEYS)
     for number, broker in cluster.brokers.items():
