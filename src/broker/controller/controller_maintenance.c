@@ -10,6 +10,7 @@
 #include "broker/controller/controller.h"
 #include "broker/controller/controller_applier.h"
 #include "broker/controller/controller_members.h"
+#include "broker/controller/feature_levels.h"
 #include "broker/controller/lost_brokers.h"
 #include "broker/controller/missing_votes.h"
 #include "broker/peer/live_brokers.h"
@@ -114,7 +115,7 @@ static void recorded(void *context, enum wire_error error, const struct cluster_
     (void)change;
     maintenance->pending_records--;
     if (error != WIRE_ERROR_NONE) {
-        trace_debug("a record about a leaving broker was not committed: %s",
+        trace_debug("a record of the controller leader was not committed: %s",
                     wire_error_text(error));
     }
 }
@@ -177,6 +178,21 @@ static void help_leavers(struct controller_maintenance *maintenance)
         if (broker->is_leaving) {
             unregister(maintenance, broker->id);
         }
+    }
+}
+
+/* The leader acts at CLUSTER_LEVEL_FLOOR at once, and so records that level in an old cluster even
+ * if no broker registers. */
+static void record_floor(struct controller_maintenance *maintenance)
+{
+    const struct broker_shard *shard = maintenance->shard;
+    if (cluster_broker_count(shard->metadata) > 0 &&
+        cluster_feature_recorded_level(shard->metadata, CLUSTER_FEATURE_FLOTILLA) <
+            CLUSTER_LEVEL_FLOOR) {
+        struct wire_writer record;
+        wire_writer_init(&record, 64);
+        (void)feature_levels_write_first(shard, &record);
+        propose(maintenance, &record, &(struct cluster_problem){0});
     }
 }
 
@@ -255,6 +271,7 @@ static void pass_due(struct broker_shard *shard)
     } else if (maintenance->pending_records == 0) {
         keep_members(maintenance);
         help_leavers(maintenance);
+        record_floor(maintenance);
     }
 }
 

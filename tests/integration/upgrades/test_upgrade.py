@@ -1,6 +1,7 @@
 """Tests feature levels, and clusters that mix this build with the release before."""
 import json
 import select
+import signal
 import socket
 import struct
 import subprocess
@@ -43,6 +44,22 @@ def replace(broker, program, kills=True):
     broker.program = program
     broker.start()
     broker.cluster.wait_until_ready()
+
+
+def test_a_controller_leader_records_the_floor_without_a_registration(make_cluster):
+    cluster = use_program(make_cluster(tls=False, founding_level=1), released_broker()).start()
+    new = next(broker for broker in cluster.brokers.values() if broker is not cluster.controller())
+    replace(new, NEW)
+
+    def is_leading():
+        if (leader := cluster.controller()) is not new:
+            leader.pause()
+            wait_for(lambda: new.status("/v1/cluster")["controller"] in set(cluster.brokers) - {leader.number}, "a successor")
+            leader.process.send_signal(signal.SIGCONT)
+        return leader is new
+
+    wait_for(is_leading, "the new build leads")
+    wait_for_level(cluster, FLOOR)
 
 
 def status_advises_upgrade(cluster):
