@@ -22,7 +22,6 @@
 #include <string.h>
 
 #define ROUND_NS 200000000ull /* between two rounds of requests */
-#define RESPONSE_TIMEOUT_NS 3000000000ull
 #define RESPONSE_ARENA_BYTES 4096
 #define ROUNDS_A_LINE 50 /* between two log lines about missing controllers */
 
@@ -258,7 +257,6 @@ static void send_request(struct founding_peer *peer)
     peer->call = (struct peer_call){.broker_id = peer->last.broker_id,
                                     .type = FIND_FOUNDERS_TYPE,
                                     .body = buf_whole(wire_writer_take(&body)),
-                                    .deadline_ns = io_now_ns(shard->loop) + RESPONSE_TIMEOUT_NS,
                                     .asks_for_founders = true,
                                     .done = responded};
     peer_call_start(shard, &peer->call);

@@ -1,4 +1,4 @@
-"""A broker connects to a peer that needs more than a second for every TLS handshake."""
+"""A broker connects to a peer that needs more than three seconds for every TLS handshake."""
 import contextlib
 import select
 import socket
@@ -6,17 +6,21 @@ import socketserver
 import threading
 import time
 
+import pytest
+
 
 class LateProxy(socketserver.BaseRequestHandler):
     def handle(self):
-        time.sleep(1.5)
+        time.sleep(3.2)
         with contextlib.suppress(OSError), socket.create_connection(self.server.target) as target:
             other = {self.request: target, target: self.request}
             while data := (source := select.select(other, [], [])[0][0]).recv(65536):
                 other[source].sendall(data)
 
 
+@pytest.mark.slow
 def test_a_slow_peer_gets_more_time_for_the_next_handshake(make_cluster):
+    """The delay exceeds the first timeout both of the founding and of a link."""
     first, slow = make_cluster(size=2, shards=1).brokers.values()
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), LateProxy) as proxy:
         proxy.daemon_threads, proxy.target = True, ("127.0.0.1", slow.peer_port)
