@@ -6,8 +6,6 @@ import socketserver
 import threading
 import time
 
-import pytest
-
 
 class LateProxy(socketserver.BaseRequestHandler):
     def handle(self):
@@ -18,9 +16,7 @@ class LateProxy(socketserver.BaseRequestHandler):
                 other[source].sendall(data)
 
 
-@pytest.mark.slow
 def test_a_slow_peer_gets_more_time_for_the_next_handshake(make_cluster):
-    """The delay exceeds the first timeout both of the founding and of a link."""
     first, slow = make_cluster(size=2, shards=1).brokers.values()
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), LateProxy) as proxy:
         proxy.daemon_threads, proxy.target = True, ("127.0.0.1", slow.peer_port)
