@@ -189,20 +189,6 @@ static void finish(struct share_request *work)
     work->respond(work, WIRE_ERROR_NONE);
 }
 
-/* Another connection may have ended the session while this fetch waited.  The records that the
- * fetch has acquired since then would stay locked until their locks expire. */
-static void session_checked(struct share_visit *visit, enum wire_error error)
-{
-    struct share_request *work = container_of(visit, struct share_request, visit);
-    if (error != WIRE_ERROR_NONE || visit->owner != work->share.holder.owner) {
-        share_session_release(work->request->shard, work->share.group_id, work->share.holder.owner);
-        for (uint32_t i = 0; i < work->row_count; i++) {
-            share_item_withhold(&work->rows[i].item, work->rows[i].item.head.error);
-        }
-    }
-    finish(work);
-}
-
 static void gathered(struct scatter *scatter)
 {
     struct share_request *work = container_of(scatter, struct share_request, share.scatter);
@@ -218,11 +204,9 @@ static void gathered(struct scatter *scatter)
         }
     }
     if (has_records) {
-        work->visit.done = session_checked;
-        share_session_look(&work->visit);
-        return;
+        share_session_release_if_ended(&work->visit);
     }
-    if (is_final) {
+    if (is_final || has_records) {
         finish(work);
         return;
     }

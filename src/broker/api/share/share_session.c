@@ -81,6 +81,45 @@ void share_session_release(struct broker_shard *shard, struct wire_string group_
     memory_free(release);
 }
 
+/* Goes from shard to shard until one has the session. */
+struct confirmation {
+    uint64_t owner;
+    uint32_t first_shard;
+    int32_t group_id_length;
+    size_t key_bytes;
+    char key[];
+};
+
+static void confirm_here(struct broker_shard *shard, const void *data)
+{
+    const struct confirmation *asked = data;
+    const struct share_session *session =
+        map_get_bytes(&shard->share_sessions, asked->key, asked->key_bytes);
+    uint32_t next = (broker_shard_id(shard) + 1) % shard_count(shard->shard);
+    if (shard->is_closing || (session != NULL && session->owner == asked->owner)) {
+        return;
+    }
+    if (next != asked->first_shard) {
+        shard_notify(shard, next, confirm_here, asked, sizeof *asked + asked->key_bytes);
+        return;
+    }
+    const char *group_id = asked->key + asked->key_bytes - asked->group_id_length;
+    share_session_release(shard, (struct wire_string){group_id, asked->group_id_length},
+                          asked->owner);
+}
+
+void share_session_release_if_ended(const struct share_visit *visit)
+{
+    struct broker_shard *shard = visit->request->shard;
+    size_t key_bytes = (size_t)visit->key.length;
+    struct confirmation *asked = memory_allocate(sizeof *asked + key_bytes);
+    *asked = (struct confirmation){visit->owner, broker_shard_id(shard), visit->group_id.length,
+                                   key_bytes};
+    memcpy(asked->key, visit->key.data, key_bytes);
+    confirm_here(shard, asked);
+    memory_free(asked);
+}
+
 static void free_session(struct share_session *session)
 {
     struct broker_shard *shard = session->shard;
@@ -161,9 +200,7 @@ static void serve_here(struct broker_shard *shard, struct share_visit *visit)
         return;
     }
     visit->owner = session->owner;
-    if (visit->only_looks) {
-        visit->error = WIRE_ERROR_NONE;
-    } else if (visit->epoch == SHARE_EPOCH_OPEN || visit->epoch == SHARE_EPOCH_CLOSE) {
+    if (visit->epoch == SHARE_EPOCH_OPEN || visit->epoch == SHARE_EPOCH_CLOSE) {
         free_session(session);
         visit->error = WIRE_ERROR_NONE;
     } else {
@@ -224,23 +261,9 @@ static void returned(struct shard_call *call)
     if (visit->owner == 0 && next != broker_shard_id(call->origin)) {
         shard_call_send(call, next, perform);
     } else {
-        bool opens = visit->epoch == SHARE_EPOCH_OPEN && !visit->only_looks;
-        visit->done(visit, opens ? open_session(call->origin, visit) : visit->error);
+        visit->done(visit, visit->epoch == SHARE_EPOCH_OPEN ? open_session(call->origin, visit)
+                                                            : visit->error);
     }
-}
-
-static void search(struct share_visit *visit)
-{
-    visit->owner = 0;
-    visit->error = WIRE_ERROR_SHARE_SESSION_NOT_FOUND;
-    shard_call_init(&visit->call, visit->request, returned);
-    shard_call_send(&visit->call, broker_shard_id(visit->request->shard), perform);
-}
-
-void share_session_look(struct share_visit *visit)
-{
-    visit->only_looks = true;
-    search(visit);
 }
 
 void share_session_visit(struct share_visit *visit)
@@ -258,5 +281,7 @@ void share_session_visit(struct share_visit *visit)
     memcpy(key + head_bytes, visit->member_id.data, member_bytes);
     memcpy(key + head_bytes + member_bytes, visit->group_id.data, (size_t)visit->group_id.length);
     visit->key = (struct wire_string){key, (int32_t)bytes};
-    search(visit);
+    visit->error = WIRE_ERROR_SHARE_SESSION_NOT_FOUND;
+    shard_call_init(&visit->call, visit->request, returned);
+    shard_call_send(&visit->call, broker_shard_id(visit->request->shard), perform);
 }

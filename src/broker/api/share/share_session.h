@@ -55,7 +55,6 @@ struct share_visit {
     struct shard_call call;
     struct wire_string key;
     enum wire_error error;
-    bool only_looks;
 };
 
 /* For qsort() and bsearch(), also of structs that begin with a place. */
@@ -65,9 +64,11 @@ int share_place_compare(const void *left, const void *right);
  * this call, unless the request is dropped for lack of memory.  A session that a request ends keeps
  * its records, because that request may still acknowledge some. */
 void share_session_visit(struct share_visit *visit);
-/* Repeats a visit without changing the session.  done finds its present owner, or 0. */
-void share_session_look(struct share_visit *visit);
 /* Releases the records of an ended session on every shard, in a later turn. */
 void share_session_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner);
+/* Does the same unless the visited session still exists.  Another connection may end a session
+ * while its fetch waits, and the records that the fetch then acquires would otherwise stay locked.
+ */
+void share_session_release_if_ended(const struct share_visit *visit);
 
 #endif
