@@ -11,6 +11,7 @@
 #include "broker/partition/partition_tier.h"
 #include "cluster_sim/cluster_sim.h"
 #include "cluster_sim/rest.h"
+#include "log/state.h"
 #include "world/bucket.h"
 
 #include <stdio.h>
@@ -90,17 +91,36 @@ int64_t tiering_log_start(struct cluster_sim *sim, uint32_t host, uint64_t raft_
     return partition != NULL ? partition->tier->start_offset : 0;
 }
 
+/* Returns the offset of the last committed DeleteRecords in the log, or 0.  The log moves its start
+ * at the commit, and the list only when the entry is applied. */
+static int64_t committed_start(const struct partition *partition)
+{
+    const struct log_history *history = &replica_group_log(partition->group)->history;
+    struct replica_group_view view;
+    replica_group_view(partition->group, &view);
+    uint64_t start = 0;
+    for (size_t i = 0; i < history->control_count; i++) {
+        const struct log_control *control = &history->controls[i];
+        if (control->kind == LOG_ENTRY_START_MOVE && control->index <= view.commit_index) {
+            (void)log_start_move_decode(control->payload, control->payload_length, &start);
+        }
+    }
+    return (int64_t)start;
+}
+
 /* Returns how many of the list's objects the bucket has. */
 static size_t check_objects(struct cluster_sim *sim, const struct partition *partition,
                             int64_t start_offset)
 {
     const struct archive_folder folder = partition_tier_folder(partition);
     int64_t local_start = (int64_t)log_start_offset(replica_group_log(partition->group));
+    bool is_trimmed_to_local_start =
+        local_start <= start_offset || local_start <= committed_start(partition);
     size_t count = 0;
     for (size_t i = 0; i < partition->tier->count; i++) {
         const struct archive_object *object = &partition->tier->entries[i].object;
         char key[ARCHIVE_KEY_BYTES];
-        bool is_local = local_start <= object->first_offset || local_start <= start_offset;
+        bool is_local = local_start <= object->first_offset || is_trimmed_to_local_start;
         if (sim_bucket_find(sim->world, archive_key(key, &folder, object)) != NULL) {
             count++;
         } else if (object->end_offset > start_offset &&
