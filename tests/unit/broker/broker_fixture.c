@@ -101,7 +101,10 @@ void fixture_close(struct fixture *fixture)
         assert_int_equal(result, REPLICA_OK);
         position = 0;
     }
-    shard_turn(&fixture->shard);
+    /* A partition that stops answers its callers with shard_notify().  One turn publishes those
+     * messages, and the next delivers them. */
+    shard_turn(shard);
+    shard_turn(shard);
     assert_true(shard_services_are_idle(shard));
     shard_services_free(shard);
     fetch_session_table_free(shard->fetch_sessions);
