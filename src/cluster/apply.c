@@ -74,10 +74,8 @@ static bool take_endpoints(struct cluster_broker *broker,
                            const struct broker_registered_record *record)
 {
     if (record->endpoints_count == 0) {
-        broker->endpoint_count = 1;
-        broker->endpoints[0] = (struct cluster_endpoint){.listener = CLUSTER_DEFAULT_LISTENER,
-                                                         .port = record->kafka_port};
-        return take_text(broker->endpoints[0].host, record->kafka_host);
+        return cluster_broker_add_endpoint(broker, wire_string_from(CLUSTER_DEFAULT_LISTENER),
+                                           record->kafka_host, record->kafka_port);
     }
     for (int32_t i = 0; i < record->endpoints_count; i++) {
         const struct broker_registered_record_endpoint *from = &record->endpoints[i];
