@@ -6,14 +6,12 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "base/trace.h"
 #include "log/stream.h"
 #include "log/term_spans.h"
 #include "log/verify.h"
 #include "log/window.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <string.h>
 
 /* A work checks at least one batch and little more than this, because other works wait behind it.
@@ -87,9 +85,8 @@ static void report(const struct log_check *check, struct log_wait *wait)
     wait->checked.offset = check->part.offset;
     wait->result = check->result;
     if (check->result != 0) {
-        trace_error("%s/%020" PRIu64 LOG_SEGMENT_SUFFIX ": position %" PRIu64 ": %s",
-                    check->log->directory, check->segment->base_offset, check->part.position,
-                    check->problem);
+        log_segment_log_failure(check->segment, check->log->directory, check->part.position,
+                                check->problem);
     }
 }
 

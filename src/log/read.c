@@ -9,14 +9,12 @@
  */
 #include "base/assert.h"
 #include "base/memory.h"
-#include "base/trace.h"
 #include "log/cache.h"
 #include "log/load.h"
 #include "log/stream.h"
 #include "log/verify.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <string.h>
 
 /* The source of the batches for one response. */
@@ -281,7 +279,6 @@ static void job_run(struct io_work *work)
         uint64_t useful = (uint64_t)head.total_bytes * (LOG_READ_ENTRIES_MAX + 1);
         length = length < useful ? length : useful;
         length = length > head.total_bytes ? length : head.total_bytes;
-        job->position = scan.position;
         job->content = buf_new((size_t)length);
         size_t done = 0;
         result = io_file_read(job->file, scan.position, job->content->data, (size_t)length, &done);
@@ -291,11 +288,7 @@ static void job_run(struct io_work *work)
         }
     }
     job->result = result == -ENODATA ? -EBADMSG : result;
-    if (job->result != 0) {
-        trace_error("%s/%020" PRIu64 LOG_SEGMENT_SUFFIX ": position %" PRIu64 ": %s",
-                    read->log->directory, job->segment->base_offset, scan.position,
-                    job->result == -EBADMSG ? "no valid batch there" : strerror(-job->result));
-    }
+    job->position = scan.position;
 }
 
 static void job_free(struct job *job)
@@ -331,6 +324,8 @@ static void job_end(struct io_work *work)
     uint64_t position = job->position;
     job_free(job);
     if (result != 0) {
+        log_segment_log_failure(segment, log->directory, position,
+                                result == -EBADMSG ? "no valid batch there" : strerror(-result));
         read->done(read, result, NULL, 0);
     } else {
         ANSWER_ON_STACK struct answer answer;
@@ -342,8 +337,7 @@ static void job_end(struct io_work *work)
             segment->read_position = position + source.last_position;
         }
         if (answer.count == 0 && source.problem != NULL) {
-            trace_error("%s: index %" PRIu64 ": %s", log->directory, read->after_index + 1,
-                        source.problem);
+            log_segment_log_failure(segment, log->directory, position, source.problem);
             read->done(read, -EBADMSG, NULL, 0);
         } else {
             deliver(read, &answer);

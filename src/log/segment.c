@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/time_units.h"
+#include "base/trace.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -68,6 +69,16 @@ char *log_segment_path(const char *directory, uint64_t base_offset, const char *
     char name[64];
     snprintf(name, sizeof(name), "%020" PRIu64 "%s", base_offset, suffix);
     return log_path(directory, name);
+}
+
+void log_segment_log_failure(struct log_segment *segment, const char *directory, uint64_t position,
+                             const char *problem)
+{
+    if (!segment->has_logged_failure) {
+        segment->has_logged_failure = true;
+        trace_error("%s/%020" PRIu64 LOG_SEGMENT_SUFFIX ": position %" PRIu64 ": %s", directory,
+                    segment->base_offset, position, problem);
+    }
 }
 
 void log_segment_note(struct log_segment *segment, const struct wire_batch *head)

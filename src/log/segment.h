@@ -57,6 +57,7 @@ struct log_segment {
     /* An append or a check has met a batch without records.  Every fetched batch has passed one of
      * them. */
     bool has_empty_batches;
+    bool has_logged_failure;
     uint64_t flush_number; /* number of the newest flush that syncs the segment */
     struct list waiters;   /* of struct log_wait, until the load ends */
     uint64_t check_number; /* unique among all segments of the stream; 0: not assigned yet */
@@ -86,6 +87,11 @@ void log_segment_release(struct log_segment *segment);
 char *log_segment_path(const char *directory, uint64_t base_offset, const char *suffix);
 /* Returns "<directory>/<name>", which the caller frees. */
 char *log_path(const char *directory, const char *name);
+
+/* Logs the segment's first failed read.  Followers and consumers repeat a read that has failed
+ * several times a second, for as long as the replica is not repaired. */
+void log_segment_log_failure(struct log_segment *segment, const char *directory, uint64_t position,
+                             const char *problem);
 
 /* Adds a batch at the segment's end to size, offsets, timestamps and index. */
 void log_segment_note(struct log_segment *segment, const struct wire_batch *head);

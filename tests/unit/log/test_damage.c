@@ -8,6 +8,7 @@
 
 #include "base/list.h"
 #include "base/memory.h"
+#include "base/trace.h"
 
 #include <errno.h>
 #include <setjmp.h>
@@ -212,6 +213,30 @@ static void test_nothing_damaged_is_read(void **state)
         }
     }
     assert_int_equal(read_from_batch(2).count, 3);
+    fixture_close();
+    fake_reset();
+}
+
+static void count_line(enum trace_level level, const char *line, void *context)
+{
+    (void)level;
+    (void)line;
+    (*(int *)context)++;
+}
+
+static void test_a_read_that_keeps_failing_is_logged_once(void **state)
+{
+    (void)state;
+    make(5);
+    assert_int_equal(fixture_open(&options), 0);
+    size_t size;
+    fake_file(FIRST, &size)[3 * FIXTURE_BATCH_BYTES - 1] ^= 1;
+    int lines = 0;
+    trace_install(count_line, &lines, TRACE_ERROR);
+    assert_int_equal(read_from_batch(2).result, -EBADMSG);
+    assert_int_equal(read_from_batch(2).result, -EBADMSG);
+    trace_install(NULL, NULL, TRACE_INFO);
+    assert_int_equal(lines, 1);
     fixture_close();
     fake_reset();
 }
@@ -501,6 +526,7 @@ int main(void)
         cmocka_unit_test(test_torn_segment),
         cmocka_unit_test(test_bit_flip_in_the_middle),
         cmocka_unit_test(test_nothing_damaged_is_read),
+        cmocka_unit_test(test_a_read_that_keeps_failing_is_logged_once),
         cmocka_unit_test(test_a_last_batch_that_begins_too_early),
         cmocka_unit_test(test_a_damaged_end_can_be_truncated),
         cmocka_unit_test(test_damage_before_a_truncation),
