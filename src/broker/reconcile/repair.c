@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/map.h"
 #include "base/memory.h"
+#include "base/time_units.h"
 #include "base/trace.h"
 #include "broker/controller/controller.h"
 #include "broker/controller/controller_maintenance.h"
@@ -25,6 +26,7 @@
 #include <stdio.h>
 
 #define CONTROLLER_PASS_NS 200000000ull
+#define TRANSFER_PAUSE_NS (2 * NS_PER_SECOND)
 
 /* The repair of one damaged replica of this broker. */
 struct repair {
@@ -32,6 +34,7 @@ struct repair {
     uint64_t raft_group_id;
     struct partition_spec spec; /* zero for the controller group */
     int64_t number;             /* number of this repair in its requests */
+    uint64_t next_transfer_ns;  /* earliest time of the next transfer of leadership */
     bool is_moving;             /* the quarantine has begun */
     bool is_logged;
 };
@@ -176,12 +179,22 @@ static void log_damage(struct repair *repair)
 
 /* Transfers the leadership of the damaged replica to any other one.  A damaged replica may lead
  * without serving, because it cannot apply an entry that it cannot read.  Returns false when it
- * does not lead. */
-static bool give_up_leadership(const struct repair *repair)
+ * does not lead, or keeps the leadership for TRANSFER_PAUSE_NS.
+ *
+ * If all voters are damaged, each hands the leadership on.  Without the pause, none would lead for
+ * long enough to serve clients, or to give the vote to a refilled replica. */
+static bool give_up_leadership(struct repair *repair)
 {
-    struct replica_group *group =
-        replica_group_find(repair->repairs->shard->replicas, repair->raft_group_id);
-    return group != NULL && replica_transfer_leadership(group, 0) != REPLICA_NOT_LEADER;
+    const struct broker_shard *shard = repair->repairs->shard;
+    struct replica_group *group = replica_group_find(shard->replicas, repair->raft_group_id);
+    if (group == NULL || io_now_ns(shard->loop) < repair->next_transfer_ns) {
+        return false;
+    }
+    enum replica_result result = replica_transfer_leadership(group, 0);
+    if (result == REPLICA_OK) {
+        repair->next_transfer_ns = io_now_ns(shard->loop) + TRANSFER_PAUSE_NS;
+    }
+    return result != REPLICA_NOT_LEADER;
 }
 
 /* Asks all other replicas, because a removed one does not know the leader.  Replicas that do not
