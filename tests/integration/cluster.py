@@ -72,16 +72,18 @@ class PortLease:
             lock.close()
 
 
-def wait_for(condition, what, seconds=None, pause_seconds=0.02):
-    """Polls until condition() is true and returns its value. Fails with the text of what was missing."""
-    deadline = time.monotonic() + (seconds or PATIENCE_SECONDS)
+def wait_for(condition, what, seconds=None):
+    """Polls until condition() is true and returns its value. Fails with the text of what was missing.
+    The pauses grow with the wait, because many conditions start the tool or read all metrics."""
+    begin = time.monotonic()
     while True:
         value = condition()
         if value:
             return value
-        if time.monotonic() > deadline:
+        waited = time.monotonic() - begin
+        if waited > (seconds or PATIENCE_SECONDS):
             raise AssertionError(f"waited in vain for: {what}")
-        time.sleep(pause_seconds)
+        time.sleep(min(0.2, max(0.02, waited / 25)))
 
 
 def new_data_flags(folder):

@@ -15,7 +15,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).parent))
 sys.path.append(str(pathlib.Path(__file__).parent.parent / "chaos"))  # the exactly-once loop
 
 import stalls  # noqa: E402
-from cluster import PATIENCE_SECONDS, Cluster  # noqa: E402
+from cluster import PATIENCE_SECONDS, SANITIZER, Cluster  # noqa: E402
 from hang_watchdog import Watchdog  # noqa: E402
 from sanitizer_exclusions import pytest_itemcollected  # noqa: E402, F401
 
@@ -23,6 +23,10 @@ pytest.register_assert_rewrite("log_readers")
 
 # With two shards, requests cross from one shard to another as those of users do.
 Cluster.shards = int(os.environ.get("FLOTILLA_TEST_SHARDS", "2"))
+
+# The TLS handshakes between three brokers can take most of a test's processor time. The tests of these folders have
+# other subjects, so their brokers use TLS only under a sanitizer, or where a test says tls=True.
+PLAIN_FOLDERS = {"archiving", "groups", "membership", "mirroring", "queues", "records", "schemas", "storage", "topics", "txn"}
 
 
 def pytest_configure(config):
@@ -42,12 +46,13 @@ def has_module_fixture(item):
 
 @pytest.hookimpl(tryfirst=True)  # before pytest-xdist reads the groups
 def pytest_collection_modifyitems(config, items):
-    """Gives the tests that share a file's cluster to one worker, and hands out the longest work first."""
+    """Gives the tests that share a file's cluster to one worker, and hands out the longest work first.
+    The users of shared_cluster come last, because each worker's cluster takes processor time until the run ends."""
     if not hasattr(config, "workerinput"):
         return
     for item in filter(has_module_fixture, items):
         item.add_marker(pytest.mark.xdist_group(item.path.stem))
-    items.sort(key=lambda item: (not item.get_closest_marker("slow"), not has_module_fixture(item)))
+    items.sort(key=lambda item: ("shared_cluster" in item.fixturenames, not item.get_closest_marker("slow"), not has_module_fixture(item)))
 
 
 @pytest.hookimpl(trylast=True)  # after the fixtures have ended their clusters
@@ -106,6 +111,7 @@ def make_cluster(tmp_path, request):
     def make(**options):
         directory = tmp_path / f"cluster{len(clusters)}"
         directory.mkdir()
+        options.setdefault("tls", bool(SANITIZER) or request.path.parent.name not in PLAIN_FOLDERS)
         clusters.append(Cluster(directory, **options))
         return clusters[-1]
 

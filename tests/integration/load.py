@@ -34,13 +34,20 @@ class Load:
             self.failed.append((str(error), int(message.value())))
 
     def run(self):
-        number = 0
-        while not self.stopping.is_set():
-            if number - len(self.acknowledged) - len(self.failed) < 200:
-                self.producer.produce(self.topic, str(number).zfill(self.digits).encode(), partition=self.partition,
-                                      on_delivery=self.on_delivery)
-                number += 1
-            self.producer.poll(0.001)
+        """Sends five messages every 4 ms, with at most 200 unanswered. librdkafka 2.0 spins while a batch waits
+        behind five requests, so the messages wait here instead."""
+        number, due, burst_ends = 0, 0, []
+        while not self.stopping.wait(0.004):
+            self.producer.poll(0)
+            answered = len(self.acknowledged) + len(self.failed)
+            due = min(due + 5, answered + 200)
+            burst_ends = [end for end in burst_ends if end > answered]
+            if number < due and len(burst_ends) < 4:
+                for value in range(number, due):
+                    self.producer.produce(self.topic, str(value).zfill(self.digits).encode(), partition=self.partition,
+                                          on_delivery=self.on_delivery)
+                number = due
+                burst_ends.append(due)
         if self.is_abandoned:
             self.producer.purge()
         self.producer.flush(PATIENCE_SECONDS)

@@ -11,6 +11,8 @@ import sys
 import time
 import zlib
 
+from crc32c import crc32c
+
 from protocol import Connection, frame
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -244,25 +246,6 @@ class Client(Connection):
 
 
 # ---- Records ----
-
-def crc32c_table():
-    table = []
-    for byte in range(256):
-        for _ in range(8):
-            byte = byte >> 1 ^ (0x82f63b78 if byte & 1 else 0)
-        table.append(byte)
-    return table
-
-
-CRC32C = crc32c_table()
-
-
-def crc32c(data):
-    crc = 0xffffffff
-    for byte in data:
-        crc = crc >> 8 ^ CRC32C[(crc ^ byte) & 0xff]
-    return crc ^ 0xffffffff
-
 
 def sized(part):
     data = part.encode() if isinstance(part, str) else part

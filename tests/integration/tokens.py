@@ -1,5 +1,6 @@
 """An identity provider for tests: keys, signed tokens, and a small server on loopback."""
 import base64
+import functools
 import http.server
 import json
 import os
@@ -26,8 +27,11 @@ class SigningKey:
     def __init__(self, key_id="first", algorithm="RS256"):
         self.key_id = key_id
         self.algorithm = algorithm
-        curve = CURVES.get(algorithm)
-        self.private = ec.generate_private_key(curve()) if curve else rsa.generate_private_key(65537, 2048)
+
+    @functools.cached_property  # every worker imports every test file, and an RSA key takes up to half a second
+    def private(self):
+        curve = CURVES.get(self.algorithm)
+        return ec.generate_private_key(curve()) if curve else rsa.generate_private_key(65537, 2048)
 
     def jwk(self):
         numbers, bits = self.private.public_key().public_numbers(), self.private.key_size

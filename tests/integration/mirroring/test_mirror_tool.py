@@ -446,7 +446,7 @@ def test_wrong_command_lines_are_refused(pair):
 # ---- TLS, SASL and ACLs ----
 
 def test_both_sides_have_their_own_tls_and_login_and_acls_are_copied(make_cluster):
-    clusters = {name: make_cluster(size=1, authorization="true", **CONFIG) for name in ("old", "new")}
+    clusters = {name: make_cluster(size=1, tls=True, authorization="true", **CONFIG) for name in ("old", "new")}
     shell = Shell(clusters["new"])
     for name, cluster in clusters.items():
         certs = cluster.directory / "certs"

@@ -19,7 +19,7 @@ def wait_for_leaderless(cluster, count):
     for broker in cluster.brokers.values():
         if broker.is_running():
             wait_for(lambda broker=broker: broker.metric("flotilla_cluster_partitions_leaderless") == count,
-                     f"broker {broker.number} counts {count}", pause_seconds=0.2)
+                     f"broker {broker.number} counts {count}")
 
 
 def test_the_only_replica_is_lost(make_cluster):

@@ -475,6 +475,7 @@ def test_damage_in_closed_segments_is_found_and_the_replica_replaced(make_cluste
 
 
 @pytest.mark.slow
+@pytest.mark.slow
 def test_damage_of_every_replica_in_another_place(make_cluster):
     """Two copies of each message are whole. The brokers replace one replica after the other and lose nothing."""
     cluster = make_cluster(scrub_interval_ms=1000).start()
@@ -483,7 +484,8 @@ def test_damage_of_every_replica_in_another_place(make_cluster):
     for place, directory in enumerate(directories):
         path = segments(directory)[place]
         flip_a_byte(path, path.stat().st_size // 2)
-    wait_for(lambda: all(put_aside(directory) for directory in directories), "each is moved aside", 180)
+    wait_for(lambda: all(put_aside(directory) for directory in directories), "each is moved aside")
+    assert all(report["term"] < 50 for report in cluster.groups("load")[0].values()), "damaged voters keep the leadership for a while"
     for broker in cluster.brokers.values():
         is_whole_again(cluster, "load", broker)
     check(cluster, load)

@@ -3,12 +3,12 @@ requests."""
 import os
 import time
 
-import confluent_kafka
 import pytest
 
 from cluster import wait_for
 from disk import Disk
 from load import produce
+from messages import Client, batch
 
 PARTITIONS = 300
 FLUSH_MS = 50  # three flushes for each partition, one after another, would take 45 s
@@ -60,19 +60,15 @@ def test_a_clean_stop_waits_for_few_of_the_slowest_flushes(make_cluster):
 def test_a_stop_ends_in_time_though_a_flush_goes_on(make_cluster, keys, sync_ms):
     """Acknowledged messages must survive. Messages of the unfinished flush may."""
     cluster, broker, disk = start(make_cluster, **keys)
-    segments = list(broker.directory.glob("groups/*/*.log"))
-    sizes = [segment.stat().st_size for segment in segments]
     disk.obey(f"delay sync {sync_ms}")  # a direct flush syncs 300 files, 16 at a time; the other one syncs one
-    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "linger.ms": 200})
-    for partition in range(PARTITIONS):
-        producer.produce("many", b"late", partition=partition)
-    wait_for(lambda: sum(segment.stat().st_size > size for segment, size in zip(segments, sizes)) > PARTITIONS / 2,
-             "a flush of many files is under way")
+    client = Client(broker.kafka_port)
+    client.post("produce", 9, acks=-1, timeout_ms=60000, topic_data=[
+        {"name": "many", "partition_data": [{"index": index, "records": batch(["late"])} for index in range(PARTITIONS)]}])
+    wait_for(lambda: all(reports[1]["end_offset"] == 2 for reports in cluster.groups("many").values()), "all batches are appended")
     begin = time.monotonic()
     assert broker.stop() == 0
     assert time.monotonic() - begin < 10, "docker kills after that"
     broker.wait_for_log("not everything was closed within 8 seconds")
-    producer.purge()
     broker.start()
     cluster.wait_until_ready()
     read = cluster.tool("consume", "many", "--exit").stdout.splitlines()
