@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "broker/state/broker_process.h"
 #include "io/address.h"
+#include "io/clock.h"
 #include "io/heap_trim.h"
 
 #include <gnutls/abstract.h>
@@ -80,13 +81,6 @@ struct http_exchange {
     char target[];
 };
 
-static uint64_t now_ns(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
-}
-
 /* ---- Connections ---- */
 
 static enum MHD_Result admit(void *context, const struct sockaddr *peer, socklen_t length)
@@ -96,7 +90,7 @@ static enum MHD_Result admit(void *context, const struct sockaddr *peer, socklen
     struct io_address address;
     if (port->http_clients == NULL ||
         (io_address_from_kernel(&address, peer) &&
-         http_clients_admit(port->http_clients, &address, now_ns()))) {
+         http_clients_admit(port->http_clients, &address, io_monotonic_ns()))) {
         return MHD_YES;
     }
     counter_add(&port->setup.stats->connections_refused, 1);
@@ -110,7 +104,7 @@ static struct visit *begin_visit(struct http_port *port, struct MHD_Connection *
     const struct sockaddr *peer =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
     (void)io_address_from_kernel(&visit->address, peer); /* admit() has checked the family */
-    visit->began_ns = now_ns();
+    visit->began_ns = io_monotonic_ns();
     http_clients_add(port->http_clients, &visit->http_client, socket, &visit->address,
                      visit->began_ns);
     if (port->tls != NULL) {
@@ -169,7 +163,7 @@ static void *maintain(void *argument)
 {
     struct http_port *port = argument;
     while (port->maintenance_runs) {
-        http_clients_expire(port->http_clients, now_ns());
+        http_clients_expire(port->http_clients, io_monotonic_ns());
         if (port->tls != NULL) {
             admin_tls_refresh(port->tls);
         }
@@ -385,7 +379,7 @@ static enum MHD_Result take_headers(struct http_port *port, struct http_exchange
     request->verdict = port->gate != NULL ? ask_gate(port, visit, subject, request) : GATE_PASSED;
     memory_free(subject);
     if (visit != NULL && request->verdict == GATE_PASSED) {
-        http_clients_welcome(port->http_clients, &visit->http_client, now_ns());
+        http_clients_welcome(port->http_clients, &visit->http_client, io_monotonic_ns());
     }
     const struct route *route = port->setup.route(request, &work->page);
     if (route == NULL) {
@@ -448,7 +442,7 @@ static enum MHD_Result handle(void *context, struct MHD_Connection *connection, 
     struct http_exchange *exchange = *request_context;
     struct page_work *work = &exchange->work;
     if (work->request.path == NULL) {
-        work->request.now_ns = now_ns();
+        work->request.now_ns = io_monotonic_ns();
         work->request.method = read_method(method);
         work->request.path = url;
         return take_headers(port, exchange);
@@ -482,7 +476,7 @@ static void end_exchange(void *context, struct MHD_Connection *connection, void 
     }
     if (port->http_clients != NULL && reason == MHD_REQUEST_TERMINATED_COMPLETED_OK) {
         http_clients_await_request(port->http_clients, &visit_of(connection)->http_client,
-                                   now_ns());
+                                   io_monotonic_ns());
     }
     port->bodies_bytes -= exchange->body_bytes_max;
     free(exchange->work.page.text);

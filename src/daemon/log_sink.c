@@ -9,6 +9,7 @@
 
 #include "base/memory.h"
 #include "base/trace.h"
+#include "io/clock.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -89,13 +90,9 @@ static size_t stamp(char text[LINE_BYTES_MAX], const char *priority, const char 
 
 static void wait_until_drained(struct log_sink *sink, uint64_t patience_ns)
 {
-    struct timespec end;
-    clock_gettime(CLOCK_MONOTONIC, &end);
-    uint64_t end_ns = (uint64_t)end.tv_nsec + patience_ns;
-    end.tv_sec += (time_t)(end_ns / 1000000000u);
-    end.tv_nsec = (long)(end_ns % 1000000000u);
+    uint64_t end_ns = io_monotonic_ns() + patience_ns;
     while (!sink->is_stalled && (sink->waiting_bytes > 0 || sink->is_writing)) {
-        if (pthread_cond_timedwait(&sink->is_drained, &sink->mutex, &end) == ETIMEDOUT) {
+        if (io_condition_wait(&sink->is_drained, &sink->mutex, end_ns) == ETIMEDOUT) {
             sink->is_stalled = true;
         }
     }
@@ -209,13 +206,9 @@ static enum trace_level level_of(const char *name)
 struct log_sink *log_sink_start(const char *level)
 {
     struct log_sink *sink = memory_allocate_zeroed(sizeof *sink);
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
     pthread_mutex_init(&sink->mutex, NULL);
     pthread_cond_init(&sink->is_filled, NULL);
-    pthread_cond_init(&sink->is_drained, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    io_condition_init(&sink->is_drained);
     sink->is_journal = writes_to_journal();
     sink->waiting = memory_allocate(QUEUE_BYTES);
     sink->writing = memory_allocate(QUEUE_BYTES);

@@ -16,6 +16,7 @@
 #include "base/memory.h"
 #include "base/task.h"
 #include "base/trace.h"
+#include "io/clock.h"
 #include "io/flusher.h"
 #include "io/loop_internal.h"
 #include "io/worker.h"
@@ -34,19 +35,11 @@
 
 static _Thread_local struct io_loop *running_loop;
 
-static uint64_t loop_read_clock_ns(clockid_t clock)
-{
-    struct timespec now;
-    int result = clock_gettime(clock, &now);
-    ensure(result == 0);
-    return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
-}
-
 static void loop_take_time(struct io_loop *loop)
 {
-    loop->now_ns = loop_read_clock_ns(CLOCK_MONOTONIC);
-    loop->boot_ns = loop_read_clock_ns(CLOCK_BOOTTIME);
-    loop->wall_ms = (int64_t)(loop_read_clock_ns(CLOCK_REALTIME) / NS_PER_MS);
+    loop->now_ns = io_monotonic_ns();
+    loop->boot_ns = io_read_clock_ns(CLOCK_BOOTTIME);
+    loop->wall_ms = io_realtime_ms();
 }
 
 /* The eventfd is edge triggered, so each write wakes the loop once and nobody has to read.  Its
@@ -339,7 +332,7 @@ uint64_t io_now_ns(const struct io_loop *loop)
 uint64_t io_clock_ns(const struct io_loop *loop)
 {
     (void)loop;
-    return loop_read_clock_ns(CLOCK_MONOTONIC);
+    return io_monotonic_ns();
 }
 
 uint64_t io_boot_ns(const struct io_loop *loop)

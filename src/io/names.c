@@ -12,6 +12,7 @@
 #include "base/memory.h"
 #include "base/trace.h"
 #include "io/address.h"
+#include "io/clock.h"
 #include "io/loop_internal.h"
 
 #include <errno.h>
@@ -20,7 +21,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #define LOOK_UP_STACK_BYTES ((size_t)512 * 1024)
 #define FRESH_NS (1000 * NS_PER_MS)
@@ -49,13 +49,6 @@ struct name {
     struct io_address addresses[IO_NAME_ADDRESSES_MAX];
     char reason[IO_NAME_REASON_SIZE];
 };
-
-static uint64_t clock_ns(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
-}
 
 struct io_names *io_names_new(void)
 {
@@ -134,7 +127,7 @@ static void end_look_up(struct name *name, const struct io_address *addresses, u
 {
     name->is_looked_up = false;
     name->is_known = true;
-    name->ended_ns = clock_ns();
+    name->ended_ns = io_monotonic_ns();
     snprintf(name->reason, sizeof name->reason, "%s", count > 0 ? "" : reason);
     if (count > 0) {
         memcpy(name->addresses, addresses, count * sizeof *addresses);
@@ -187,7 +180,7 @@ static void begin_look_up(struct name *name)
     pthread_attr_setstacksize(&attributes, LOOK_UP_STACK_BYTES);
     pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
     name->is_looked_up = true;
-    name->begun_ns = clock_ns();
+    name->begun_ns = io_monotonic_ns();
     if (pthread_create(&thread, &attributes, look_up, name) == 0) {
         name->names->look_ups++;
     } else {

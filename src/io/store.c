@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "io/clock.h"
 #include "io/heap_trim.h"
 #include "io/loop.h"
 #include "io/store_job.h"
@@ -17,7 +18,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/mman.h>
-#include <time.h>
 #include <unistd.h>
 
 #define KEY_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-_."
@@ -27,17 +27,10 @@
 /* Under a limit, an upload sends the bytes of one step at once, and may catch up by one step. */
 #define PACE_STEPS_PER_SECOND 50
 
-uint64_t store_clock_ns(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * NS_PER_SECOND + (uint64_t)now.tv_nsec;
-}
-
 uint64_t store_random(void)
 {
     uint64_t number = 0;
-    return getentropy(&number, sizeof number) == 0 ? number : store_clock_ns();
+    return getentropy(&number, sizeof number) == 0 ? number : io_monotonic_ns();
 }
 
 bool store_key_is_valid(const char *key, bool is_folder)
@@ -197,7 +190,7 @@ size_t store_pace(struct io_store *store, size_t bytes, uint64_t *resume_ns)
     }
     uint64_t step_bytes = rate / PACE_STEPS_PER_SECOND + 1;
     bytes = bytes < step_bytes ? bytes : (size_t)step_bytes;
-    uint64_t earliest_ns = store_clock_ns() - NS_PER_SECOND / PACE_STEPS_PER_SECOND;
+    uint64_t earliest_ns = io_monotonic_ns() - NS_PER_SECOND / PACE_STEPS_PER_SECOND;
     pthread_mutex_lock(&store->mutex);
     *resume_ns = store->upload_turn_ns > earliest_ns ? store->upload_turn_ns : earliest_ns;
     store->upload_turn_ns = *resume_ns + bytes * NS_PER_SECOND / rate;
@@ -208,11 +201,9 @@ size_t store_pace(struct io_store *store, size_t bytes, uint64_t *resume_ns)
 bool store_job_sleep(struct io_store_job *job, uint64_t until_ns)
 {
     struct io_store *store = job->store;
-    const struct timespec until = {(time_t)(until_ns / NS_PER_SECOND),
-                                   (long)(until_ns % NS_PER_SECOND)};
     pthread_mutex_lock(&store->mutex);
-    while (!job->is_cancelled && store_clock_ns() < until_ns) {
-        pthread_cond_timedwait(&store->changed, &store->mutex, &until);
+    while (!job->is_cancelled && io_monotonic_ns() < until_ns) {
+        io_condition_wait(&store->changed, &store->mutex, until_ns);
     }
     pthread_mutex_unlock(&store->mutex);
     return !job->is_cancelled;
@@ -330,11 +321,7 @@ struct io_store *io_store_open(const struct io_store_options *options, char *err
         return NULL;
     }
     struct io_store *store = memory_allocate_zeroed(sizeof *store);
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&store->changed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    io_condition_init(&store->changed);
     pthread_mutex_init(&store->mutex, NULL);
     lane_init(&store->uploads, store);
     lane_init(&store->others, store);

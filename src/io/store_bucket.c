@@ -69,7 +69,7 @@ static void end_job(struct io_store_job *job)
 /* Ends the job, or lets it rest before a retry.  Random pauses keep brokers out of step. */
 static void conclude(struct store_bucket *bucket, struct io_store_job *job)
 {
-    uint64_t now_ns = store_clock_ns();
+    uint64_t now_ns = io_monotonic_ns();
     if (job->request->result != IO_STORE_RETRIABLE || job->is_cancelled ||
         job->retries == RETRIES_MAX ||
         (job->retries > 0 && now_ns > job->transfer->began_ns + bucket->timeout_ns)) {
@@ -193,7 +193,7 @@ static void *bucket_main(void *argument)
         }
         start_attempts(bucket, &bucket->others);
         start_attempts(bucket, &bucket->uploads);
-        uint64_t now_ns = store_clock_ns();
+        uint64_t now_ns = io_monotonic_ns();
         uint64_t wait_ms = (keep_times(bucket, now_ns) - now_ns + NS_PER_MS - 1) / NS_PER_MS;
         curl->multi_poll(bucket->multi, NULL, 0, (int)wait_ms, NULL);
     }
@@ -207,7 +207,7 @@ void store_bucket_run(struct io_store_job *job)
     struct store_bucket *bucket = job->store->bucket;
     if (job->transfer == NULL) {
         job->transfer = memory_allocate_zeroed(sizeof *job->transfer);
-        job->transfer->began_ns = store_clock_ns();
+        job->transfer->began_ns = io_monotonic_ns();
     }
     struct store_transfer *transfer = job->transfer;
     bool needs_hash = job->request->operation == IO_STORE_PUT && transfer->md5[0] == '\0';

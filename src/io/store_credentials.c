@@ -302,7 +302,7 @@ static void renew(struct store_credentials *credentials, struct io_store_job *jo
     pthread_mutex_unlock(&credentials->mutex);
     bool is_read = read_source(credentials, job, keys);
     pthread_mutex_lock(&credentials->mutex);
-    uint64_t now_ns = store_clock_ns();
+    uint64_t now_ns = io_monotonic_ns();
     if (is_read) {
         int64_t life_ms = keys->expires_ms != 0 ? keys->expires_ms - time(NULL) * 1000 : INT64_MAX;
         life_ms = life_ms > LIFE_MS_MAX ? LIFE_MS_MAX : life_ms < 0 ? 0 : life_ms;
@@ -332,10 +332,10 @@ bool store_credentials_get(struct store_credentials *credentials, struct io_stor
         credentials->renew_ns = 0;
         credentials->expire_ns = 0;
     }
-    while (credentials->is_renewing && store_clock_ns() >= credentials->expire_ns) {
+    while (credentials->is_renewing && io_monotonic_ns() >= credentials->expire_ns) {
         pthread_cond_wait(&credentials->renewed, &credentials->mutex);
     }
-    uint64_t now_ns = store_clock_ns();
+    uint64_t now_ns = io_monotonic_ns();
     bool is_due = now_ns >= credentials->renew_ns &&
                   (credentials->asked_ns == 0 || now_ns >= credentials->asked_ns + ASK_PAUSE_NS);
     if (is_due && !credentials->is_renewing) {

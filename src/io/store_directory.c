@@ -136,7 +136,7 @@ static void free_names(struct names *names)
 /* Removes the unfinished files of processes that have crashed. */
 static void sweep(struct io_store *store, int root)
 {
-    uint64_t now_ns = store_clock_ns();
+    uint64_t now_ns = io_monotonic_ns();
     if (store->swept_ns != 0 && now_ns < store->swept_ns + SWEEP_INTERVAL_NS) {
         return;
     }

@@ -13,6 +13,7 @@
 #ifndef IO_STORE_JOB_H
 #define IO_STORE_JOB_H
 
+#include "io/clock.h"
 #include "io/store.h"
 
 #include <pthread.h>
@@ -62,7 +63,6 @@ struct io_store {
 
 /* ---- store.c ---- */
 
-uint64_t store_clock_ns(void);
 uint64_t store_random(void);
 /* Returns whether the text is a key, or with is_folder a folder of keys. */
 bool store_key_is_valid(const char *key, bool is_folder);

@@ -45,7 +45,7 @@ static size_t give_bytes(char *data, size_t size, size_t count, void *context)
     struct io_store_job *job = context;
     const struct io_store_request *request = job->request;
     struct store_attempt *attempt = &job->transfer->attempt;
-    attempt->moved_ns = store_clock_ns();
+    attempt->moved_ns = io_monotonic_ns();
     if (attempt->granted_bytes == 0) {
         uint64_t left = job->put_bytes - attempt->sent_bytes;
         attempt->granted_bytes = store_pace(
@@ -158,7 +158,7 @@ static size_t take_bytes(char *data, size_t size, size_t count, void *context)
     }
     memcpy(buf->data + buf->length_bytes, data, length);
     buf->length_bytes += length;
-    attempt->moved_ns = store_clock_ns();
+    attempt->moved_ns = io_monotonic_ns();
     return length;
 }
 
@@ -282,7 +282,7 @@ bool store_transfer_begin(const struct store_server *server, struct io_store_job
     struct store_attempt *attempt = &transfer->attempt;
     char address[ADDRESS_SIZE];
     CURL *easy = curl->easy_init();
-    *attempt = (struct store_attempt){.curl = curl, .easy = easy, .moved_ns = store_clock_ns()};
+    *attempt = (struct store_attempt){.curl = curl, .easy = easy, .moved_ns = io_monotonic_ns()};
     curl->easy_setopt(easy, CURLOPT_PRIVATE, job);
     curl->easy_setopt(easy, CURLOPT_ERRORBUFFER, attempt->detail);
     curl->easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_bytes);

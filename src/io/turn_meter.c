@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/trace.h"
+#include "io/clock.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -19,10 +20,7 @@ extern const char program_start[] __asm__("__executable_start");
 /* This clock moves every 1 to 10 ms.  It needs no system call, whatever the clock source is. */
 static uint64_t coarse_clock_ns(void)
 {
-    struct timespec now;
-    int result = clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
-    ensure(result == 0);
-    return (uint64_t)now.tv_sec * NS_PER_SECOND + (uint64_t)now.tv_nsec;
+    return io_read_clock_ns(CLOCK_MONOTONIC_COARSE);
 }
 
 static uint64_t ns_of(struct timeval time)

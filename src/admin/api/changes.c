@@ -12,13 +12,13 @@
 #include "broker/access/denial.h"
 #include "broker/partition/partition_scatter.h"
 #include "broker/state/broker_process.h"
+#include "io/clock.h"
 #include "wire/create_topics.h"
 #include "wire/offset_commit.h"
 #include "wire/produce.h"
 #include "wire/schema_id.h"
 
 #include <string.h>
-#include <time.h>
 
 #define CREATE_TOPICS_VERSION 6 /* the first that a quota can refuse */
 #define PRODUCE_VERSION 8
@@ -163,10 +163,8 @@ static bool encode_part(const struct page_request *request, const char *name,
 static void write_produce(struct wire_writer *writer, const struct topic_client *client,
                           struct wire_string key, struct wire_string value)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    struct buf *batch = wire_batch_build(key.data, key.length, value.data, value.length,
-                                         (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000);
+    struct buf *batch =
+        wire_batch_build(key.data, key.length, value.data, value.length, io_realtime_ms());
     struct produce_request_partition_produce_data partition = {
         client->first, {.data = batch->data, .length = (int32_t)batch->length_bytes}};
     struct produce_request_topic_produce_data topic = {

@@ -5,9 +5,9 @@
 #include "admin/api/page.h"
 
 #include "admin/view/view.h"
+#include "io/clock.h"
 
 #include <string.h>
-#include <time.h>
 
 const char *page_header(const struct page_request *request, const char *name)
 {
@@ -21,9 +21,7 @@ const char *page_parameter(const struct page_request *request, const char *name)
 
 uint64_t page_age_ms(const struct page_request *request)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return ((uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec - request->now_ns) / 1000000;
+    return (io_monotonic_ns() - request->now_ns) / NS_PER_MS;
 }
 
 json_t *page_text(struct wire_string text)

@@ -7,6 +7,7 @@
 #include "admin/api/changes.h"
 #include "admin/api/kafka_call.h"
 #include "broker/state/broker_process.h"
+#include "io/clock.h"
 #include "redrive/redrive.h"
 
 #include <sys/param.h>
@@ -86,13 +87,6 @@ static int32_t count_partitions(void *context, const char *topic)
     return count;
 }
 
-static int64_t wall_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 static bool is_over(void *context)
 {
     const struct visit *visit = context;
@@ -149,7 +143,7 @@ static json_t *run(struct kafka_call *call, const struct redrive_order *order,
     const struct redrive_host host = {.call = send_call,
                                       .pause = wait_briefly,
                                       .count_partitions = count_partitions,
-                                      .wall_ms = wall_ms,
+                                      .wall_ms = io_realtime_ms,
                                       .is_over = is_over,
                                       .leave_out = leave_out,
                                       .show = show,

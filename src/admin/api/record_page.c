@@ -21,9 +21,9 @@
 #include "admin/api/topic_client.h"
 #include "base/memory.h"
 #include "broker/partition/partition_scatter.h"
+#include "io/clock.h"
 
 #include <string.h>
-#include <time.h>
 
 #define FETCHED_BYTES_MAX (16 << 20) /* these three for one attempt */
 #define UNPACKED_BYTES_MAX (64 << 20)
@@ -58,9 +58,7 @@ struct reading {
 
 static int64_t now_s(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return now.tv_sec;
+    return io_monotonic_ms() / 1000;
 }
 
 static int64_t clamp(int64_t value, int64_t min, int64_t max)

@@ -16,10 +16,10 @@
 #include "broker/connection/nested_request.h"
 #include "broker/peer/live_brokers.h"
 #include "broker/state/broker_process.h"
+#include "io/clock.h"
 #include "log/log.h"
 
 #include <pthread.h>
-#include <time.h>
 
 #define CLIENT_ID "flotilla-console"
 #define BEGIN_WAIT_MS 2000 /* a shard that has ended never begins */
@@ -141,11 +141,7 @@ static struct round *round_new(const struct broker_call *calls, size_t count)
 {
     struct round *round = memory_allocate_zeroed(sizeof *round + count * sizeof round->calls[0]);
     pthread_mutex_init(&round->mutex, NULL);
-    pthread_condattr_t monotonic;
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&round->changed, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    io_condition_init(&round->changed);
     round->holders = 1;
     round->count = count;
     for (size_t i = 0; i < count; i++) {
@@ -167,11 +163,7 @@ static struct round *round_new(const struct broker_call *calls, size_t count)
 
 static void run_round(struct broker_shard *shard, struct round *round, uint32_t wait_ms)
 {
-    struct timespec deadline;
-    clock_gettime(CLOCK_MONOTONIC, &deadline);
-    int64_t nanoseconds = deadline.tv_nsec + (int64_t)wait_ms * 1000000;
-    deadline.tv_sec += nanoseconds / 1000000000;
-    deadline.tv_nsec = nanoseconds % 1000000000;
+    uint64_t deadline_ns = io_monotonic_ns() + wait_ms * NS_PER_MS;
     round->holders++;
     if (!shard_query(shard, (struct shard_query){begin_calls, let_go, round},
                      wait_ms < BEGIN_WAIT_MS ? wait_ms : BEGIN_WAIT_MS)) {
@@ -181,7 +173,7 @@ static void run_round(struct broker_shard *shard, struct round *round, uint32_t 
     round->holders--;
     int result = 0;
     while (round->holders > 1 && result == 0) {
-        result = pthread_cond_timedwait(&round->changed, &round->mutex, &deadline);
+        result = io_condition_wait(&round->changed, &round->mutex, deadline_ns);
     }
     pthread_mutex_unlock(&round->mutex);
 }

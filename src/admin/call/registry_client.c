@@ -7,6 +7,7 @@
 
 #include "admin/call/broker_call.h"
 #include "broker/state/broker_process.h"
+#include "io/clock.h"
 
 #include <time.h>
 
@@ -14,13 +15,6 @@
 #define ATTEMPT_MS 3000 /* a leader that hangs has a successor by then */
 #define PAUSE_NS 20000000
 #define DECODED_BYTES_MAX (16u << 20)
-
-static int64_t now_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 static enum registry_code fail(struct registry_answer *answer, enum registry_code code,
                                const char *message)
@@ -56,7 +50,7 @@ static enum wire_error attempt(struct broker *broker, struct buf *body, uint32_t
 static enum registry_code ask(struct broker *broker, struct buf *body, bool may_repeat,
                               struct registry_answer *answer)
 {
-    int64_t deadline_ms = now_ms() + PATIENCE_MS;
+    int64_t deadline_ms = io_monotonic_ms() + PATIENCE_MS;
     bool was_silent = false;
     while (!broker->is_stopping) {
         enum wire_error error =
@@ -65,7 +59,7 @@ static enum registry_code ask(struct broker *broker, struct buf *body, bool may_
             return (enum registry_code)answer->response.code;
         }
         was_silent = was_silent || error == WIRE_ERROR_REQUEST_TIMED_OUT;
-        bool is_over = now_ms() >= deadline_ms;
+        bool is_over = io_monotonic_ms() >= deadline_ms;
         if (was_silent && (is_over || !may_repeat)) {
             return fail(answer, REGISTRY_TIMED_OUT, REGISTRY_SILENCE);
         }

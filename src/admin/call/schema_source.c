@@ -5,12 +5,12 @@
 #include "admin/call/schema_source.h"
 
 #include "base/memory.h"
+#include "io/clock.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define CACHE_BYTES_MAX ((size_t)32 << 20)
 
@@ -18,13 +18,6 @@ struct schema_source {
     struct broker *broker;
     struct schema_cache *cache;
 };
-
-static uint64_t now_ns(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
-}
 
 bool schema_failure_set(struct schema_failure *failure, int code, const char *format, ...)
 {
@@ -57,7 +50,7 @@ bool schema_source_ask(struct schema_source *source, const struct call_registry_
     enum registry_code code = registry_ask(source->broker, request, answer);
     /* A deletion without an answer may have happened too. */
     if (request->is_permanent && (code == REGISTRY_OK || code >= REGISTRY_STORE_FAILED)) {
-        schema_cache_clear(source->cache, now_ns());
+        schema_cache_clear(source->cache, io_monotonic_ns());
     }
     struct wire_string message = wire_string_or_empty(answer->response.message);
     return code == REGISTRY_OK ||
@@ -133,14 +126,14 @@ json_t *schema_source_describe(struct schema_source *source,
 
 char *schema_source_peek(struct schema_source *source, struct schema_key key)
 {
-    return schema_cache_get(source->cache, &key, now_ns(), NULL);
+    return schema_cache_get(source->cache, &key, io_monotonic_ns(), NULL);
 }
 
 char *schema_source_get(struct schema_source *source, struct schema_key key,
                         struct schema_failure *failure)
 {
     bool is_due;
-    uint64_t read_ns = now_ns();
+    uint64_t read_ns = io_monotonic_ns();
     char *text = schema_cache_get(source->cache, &key, read_ns, &is_due);
     if (!is_due) {
         return text;

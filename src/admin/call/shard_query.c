@@ -9,10 +9,10 @@
 
 #include "base/memory.h"
 #include "base/task.h"
+#include "io/clock.h"
 
 #include <errno.h>
 #include <pthread.h>
-#include <time.h>
 
 struct ask {
     struct shard_message message;
@@ -50,27 +50,16 @@ bool shard_query(struct broker_shard *shard, struct shard_query call, uint32_t w
 {
     struct ask *ask = memory_allocate_zeroed(sizeof *ask);
     pthread_mutex_init(&ask->mutex, NULL);
-    pthread_condattr_t monotonic; /* a wall clock that is set back would prolong the wait */
-    pthread_condattr_init(&monotonic);
-    pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-    pthread_cond_init(&ask->answered, &monotonic);
-    pthread_condattr_destroy(&monotonic);
+    io_condition_init(&ask->answered);
     ask->call = call;
     ask->message.deliver = answer;
     list_node_init(&ask->message.node);
-    struct timespec deadline;
-    clock_gettime(CLOCK_MONOTONIC, &deadline);
-    deadline.tv_sec += wait_ms / 1000;
-    deadline.tv_nsec += (long)(wait_ms % 1000) * 1000000;
-    if (deadline.tv_nsec >= 1000000000) {
-        deadline.tv_sec++;
-        deadline.tv_nsec -= 1000000000;
-    }
+    uint64_t deadline_ns = io_monotonic_ns() + wait_ms * NS_PER_MS;
     shard_post_from_outside(shard->shard, &ask->message);
     pthread_mutex_lock(&ask->mutex);
     int result = 0;
     while (!ask->is_answered && result != ETIMEDOUT) {
-        result = pthread_cond_timedwait(&ask->answered, &ask->mutex, &deadline);
+        result = io_condition_wait(&ask->answered, &ask->mutex, deadline_ns);
     }
     ask->is_abandoned = !ask->is_answered;
     bool is_answered = ask->is_answered;

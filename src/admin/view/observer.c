@@ -9,6 +9,7 @@
 #include "admin/view/view_layout.h"
 #include "admin/view/view_metrics.h"
 #include "base/memory.h"
+#include "io/clock.h"
 #include "wire/measure_lag.h"
 
 #include <microhttpd.h>
@@ -36,13 +37,6 @@ struct observer {
     struct view_cache own;
     struct history *history;
 };
-
-static int64_t clock_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 /* ---- Making a view ---- */
 
@@ -140,7 +134,7 @@ static struct cluster_view *make_view(const struct observer *observer,
     if (view == NULL) {
         return NULL;
     }
-    view->clock_ms = clock_ms();
+    view->clock_ms = io_monotonic_ms();
     collect_reports(observer, view, cache->asks_all);
     const struct view_broker *own = view_broker(view, view->own_id);
     if (!cache->asks_all && own != NULL && own->report_state != REPORT_GIVEN) {
@@ -159,10 +153,11 @@ static struct cluster_view *make_view(const struct observer *observer,
 static bool look(struct observer *observer, struct view_cache *cache,
                  const struct client *http_client, struct filtered_view *filtered)
 {
-    if (clock_ms() >= cache->stale_ms) {
+    if (io_monotonic_ms() >= cache->stale_ms) {
         struct cluster_view *view = make_view(observer, cache);
         cache->has_failed = view == NULL;
-        cache->stale_ms = clock_ms() - EARLY_MS + (view != NULL ? view_refresh_ms(view) : WAIT_MS);
+        cache->stale_ms =
+            io_monotonic_ms() - EARLY_MS + (view != NULL ? view_refresh_ms(view) : WAIT_MS);
         if (view != NULL) {
             view_free(cache->view);
             cache->view = view;

@@ -9,10 +9,10 @@
 #include "cli/command/topic.h"
 #include "cli/tool/progress.h"
 #include "cli/tool/units.h"
+#include "io/clock.h"
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 #define DEFAULT_COUNT_MAX 2000000
@@ -44,9 +44,7 @@ struct bench {
 
 static double now_seconds(void)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
+    return (double)io_monotonic_ns() / 1e9;
 }
 
 static bool goes_on(const struct bench *bench)

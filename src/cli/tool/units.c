@@ -5,6 +5,7 @@
 #include "cli/tool/units.h"
 
 #include "delay/time_text.h"
+#include "io/clock.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -94,19 +95,12 @@ struct units_text units_time(int64_t time_ms)
     return result;
 }
 
-static int64_t read_clock_ms(clockid_t clock)
-{
-    struct timespec now;
-    clock_gettime(clock, &now);
-    return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 int64_t units_now_ms(void)
 {
-    return read_clock_ms(CLOCK_REALTIME);
+    return io_realtime_ms();
 }
 
 int64_t units_monotonic_ms(void)
 {
-    return read_clock_ms(CLOCK_MONOTONIC);
+    return io_monotonic_ms();
 }
