@@ -71,7 +71,9 @@ static void *serve_in_order(void *argument)
         struct page_work *work = container_of(node, struct page_work, node);
         struct MHD_Connection *connection = work->request.connection;
         if (!is_stopped) {
-            work->page = work->route->serve(&work->request);
+            work->page = work->route->call != NULL
+                             ? kafka_call_serve(&work->request, work->route->call)
+                             : work->route->serve(&work->request);
         }
         if (!is_stopped && work->page.status == PAGE_NOT_YET) {
             nanosleep(&(struct timespec){.tv_nsec = AGAIN_NS}, NULL);

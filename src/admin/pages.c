@@ -153,48 +153,55 @@ static struct page serve_console_file(const struct page_request *request)
     return page;
 }
 
-static const struct route console_route = {"/", serve_console_file, PAGE_FOR_ANYONE,
-                                           PAGE_ON_ADMIN_THREAD};
+static const struct route console_route = {"/", PAGE_FOR_ANYONE, PAGE_ON_ADMIN_THREAD,
+                                           .serve = serve_console_file};
 
 /* The console reads subjects by the registry's own routes, below this path. */
-static const struct route schemas_route = {REST_API_CONSOLE_PATH "/", rest_api_serve_console,
-                                           PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER};
+static const struct route schemas_route = {REST_API_CONSOLE_PATH "/", PAGE_FOR_READERS,
+                                           PAGE_ON_RECORDS_WORKER, .serve = rest_api_serve_console};
 
 static const struct route routes[] = {
-    {"/metrics", serve_metrics, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/healthz", serve_health, PAGE_FOR_ANYONE, PAGE_ON_ADMIN_THREAD},
-    {"/readyz", serve_readiness, PAGE_FOR_ANYONE, PAGE_ON_ADMIN_THREAD},
-    {"/v1/cluster", serve_cluster, PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD},
-    {"/v1/raft", serve_raft, PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD},
-    {"/v1/health", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/brokers", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/may-stop", serve_fresh_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/moves", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/topics", serve_view, PAGE_FOR_USERS, PAGE_ON_STATUS_WORKER},
-    {"/v1/partitions", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/groups", serve_view, PAGE_FOR_USERS, PAGE_ON_STATUS_WORKER},
-    {"/v1/queues", queue_page_serve, PAGE_FOR_USERS, PAGE_ON_RECORDS_WORKER},
-    {"/v1/history", serve_view, PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER},
-    {"/v1/session", serve_session, PAGE_FOR_USERS, PAGE_ON_ADMIN_THREAD},
-    {"/v1/records", record_page_serve, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
-    {"/v1/dead-letters", queue_letters_list, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
-    {"/v1/transactions", transaction_page_serve, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
-    {"/v1/configs", topic_admin_list_configs, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
-    {"/v1/users", access_admin_list_users, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
-    {"/v1/acls", access_admin_list_acls, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
-    {"/v1/quotas", access_admin_list_quotas, PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER},
-    {"/v1/records", change_send_record, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
-    {"/v1/topics", change_create_topic, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
-    {"/v1/rewind", change_rewind_group, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
-    {"/v1/redrive", queue_letters_redrive, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
-    {"/v1/topics/delete", topic_admin_delete, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
-    {"/v1/partitions", topic_admin_add_partitions, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
-    {"/v1/configs", topic_admin_alter_configs, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
-    {"/v1/users", access_admin_set_password, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
-    {"/v1/users/delete", access_admin_delete_user, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
-    {"/v1/acls", access_admin_create_acl, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
-    {"/v1/acls/delete", access_admin_delete_acl, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
-    {"/v1/quotas", access_admin_alter_quotas, PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER},
+    {"/metrics", PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER, .serve = serve_metrics},
+    {"/healthz", PAGE_FOR_ANYONE, PAGE_ON_ADMIN_THREAD, .serve = serve_health},
+    {"/readyz", PAGE_FOR_ANYONE, PAGE_ON_ADMIN_THREAD, .serve = serve_readiness},
+    {"/v1/cluster", PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD, .serve = serve_cluster},
+    {"/v1/raft", PAGE_FOR_MONITORS, PAGE_ON_ADMIN_THREAD, .serve = serve_raft},
+    {"/v1/health", PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER, .serve = serve_view},
+    {"/v1/brokers", PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER, .serve = serve_view},
+    {"/v1/may-stop", PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER, .serve = serve_fresh_view},
+    {"/v1/moves", PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER, .serve = serve_view},
+    {"/v1/topics", PAGE_FOR_USERS, PAGE_ON_STATUS_WORKER, .serve = serve_view},
+    {"/v1/partitions", PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER, .serve = serve_view},
+    {"/v1/groups", PAGE_FOR_USERS, PAGE_ON_STATUS_WORKER, .serve = serve_view},
+    {"/v1/queues", PAGE_FOR_USERS, PAGE_ON_RECORDS_WORKER, .serve = queue_page_serve},
+    {"/v1/history", PAGE_FOR_MONITORS, PAGE_ON_STATUS_WORKER, .serve = serve_view},
+    {"/v1/session", PAGE_FOR_USERS, PAGE_ON_ADMIN_THREAD, .serve = serve_session},
+    {"/v1/records", PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER, .serve = record_page_serve},
+    {"/v1/dead-letters", PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER, .call = queue_letters_list},
+    {"/v1/transactions", PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER, .serve = transaction_page_serve},
+    {"/v1/configs", PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER, .call = topic_admin_list_configs},
+    {"/v1/users", PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER, .call = access_admin_list_users},
+    {"/v1/acls", PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER, .call = access_admin_list_acls},
+    {"/v1/quotas", PAGE_FOR_READERS, PAGE_ON_RECORDS_WORKER, .call = access_admin_list_quotas},
+    {"/v1/records", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER, .call = change_send_record},
+    {"/v1/topics", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER, .call = change_create_topic},
+    {"/v1/rewind", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER, .call = change_rewind_group},
+    {"/v1/redrive", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER, .call = queue_letters_redrive},
+    {"/v1/topics/delete", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER,
+     .call = topic_admin_delete},
+    {"/v1/partitions", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER,
+     .call = topic_admin_add_partitions},
+    {"/v1/configs", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER,
+     .call = topic_admin_alter_configs},
+    {"/v1/users", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER,
+     .call = access_admin_set_password},
+    {"/v1/users/delete", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER,
+     .call = access_admin_delete_user},
+    {"/v1/acls", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER, .call = access_admin_create_acl},
+    {"/v1/acls/delete", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER,
+     .call = access_admin_delete_acl},
+    {"/v1/quotas", PAGE_FOR_ADMINISTRATORS, PAGE_ON_CHANGES_WORKER,
+     .call = access_admin_alter_quotas},
 };
 #define ROUTE_COUNT (sizeof routes / sizeof routes[0])
 
@@ -203,18 +210,22 @@ static const struct fault_route {
     enum page_method method;
     struct route route;
 } fault_routes[] = {
-    {PAGE_GET, {"/v1/faults", faults_list, PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER}},
-    {PAGE_POST, {"/v1/faults", faults_add, PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER}},
-    {PAGE_DELETE, {"/v1/faults", faults_remove, PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER}},
-    {PAGE_POST, {"/v1/faults/clock", faults_advance_clock, PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER}},
+    {PAGE_GET, {"/v1/faults", PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER, .serve = faults_list}},
+    {PAGE_POST, {"/v1/faults", PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER, .serve = faults_add}},
+    {PAGE_DELETE, {"/v1/faults", PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER, .serve = faults_remove}},
     {PAGE_POST,
-     {"/v1/faults/leader", fault_event_move_leader, PAGE_FOR_TESTS, PAGE_ON_CHANGES_WORKER}},
+     {"/v1/faults/clock", PAGE_FOR_TESTS, PAGE_ON_FAULTS_WORKER, .serve = faults_advance_clock}},
     {PAGE_POST,
-     {"/v1/faults/member", fault_event_expire_member, PAGE_FOR_TESTS, PAGE_ON_CHANGES_WORKER}},
+     {"/v1/faults/leader", PAGE_FOR_TESTS, PAGE_ON_CHANGES_WORKER,
+      .serve = fault_event_move_leader}},
     {PAGE_POST,
-     {"/v1/faults/transaction", fault_event_abort_transaction, PAGE_FOR_TESTS,
-      PAGE_ON_CHANGES_WORKER}},
-    {PAGE_POST, {"/v1/faults/clean", fault_event_clean, PAGE_FOR_TESTS, PAGE_ON_CHANGES_WORKER}},
+     {"/v1/faults/member", PAGE_FOR_TESTS, PAGE_ON_CHANGES_WORKER,
+      .serve = fault_event_expire_member}},
+    {PAGE_POST,
+     {"/v1/faults/transaction", PAGE_FOR_TESTS, PAGE_ON_CHANGES_WORKER,
+      .serve = fault_event_abort_transaction}},
+    {PAGE_POST,
+     {"/v1/faults/clean", PAGE_FOR_TESTS, PAGE_ON_CHANGES_WORKER, .serve = fault_event_clean}},
 };
 #define FAULT_ROUTE_COUNT (sizeof fault_routes / sizeof fault_routes[0])
 
@@ -323,10 +334,10 @@ const struct route *page_route(const struct page_request *request, struct page *
 
 const struct route *page_route_registry(const struct page_request *request, struct page *refusal)
 {
-    static const struct route reading = {"/", rest_api_serve, PAGE_FOR_USERS,
-                                         PAGE_ON_SCHEMA_READERS};
-    static const struct route parsing = {"/", rest_api_serve, PAGE_FOR_USERS,
-                                         PAGE_ON_SCHEMA_PARSERS};
+    static const struct route reading = {"/", PAGE_FOR_USERS, PAGE_ON_SCHEMA_READERS,
+                                         .serve = rest_api_serve};
+    static const struct route parsing = {"/", PAGE_FOR_USERS, PAGE_ON_SCHEMA_PARSERS,
+                                         .serve = rest_api_serve};
     if (request->verdict != GATE_PASSED) {
         const struct refusal *row = &refusals[request->verdict];
         *refusal = rest_api_refuse(row->status, row->text);

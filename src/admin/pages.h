@@ -7,7 +7,7 @@
 #ifndef ADMIN_PAGES_H
 #define ADMIN_PAGES_H
 
-#include "admin/api/page.h"
+#include "admin/api/kafka_call.h"
 
 /* Pages that wait for other brokers are served by workers, so /healthz never waits behind them.
  * Each kind of work has its own worker, so no reader of messages delays a scrape. */
@@ -33,9 +33,11 @@ enum page_audience {
 
 struct route {
     const char *path;
-    struct page (*serve)(const struct page_request *request);
     enum page_audience audience;
     enum page_thread thread;
+    /* A route has one of these two; the second runs only on a worker. */
+    struct page (*serve)(const struct page_request *request);
+    struct page (*call)(struct kafka_call *call);
 };
 
 /* Returns true when a user needs no right on the cluster for the page. */

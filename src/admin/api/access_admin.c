@@ -4,7 +4,6 @@
  */
 #include "admin/api/access_admin.h"
 
-#include "admin/api/kafka_call.h"
 #include "auth/scram.h"
 #include "cluster/quota.h"
 #include "wire/alter_client_quotas.h"
@@ -30,7 +29,7 @@
 
 /* ---- Users ---- */
 
-static struct page list_users(struct kafka_call *call)
+struct page access_admin_list_users(struct kafka_call *call)
 {
     const struct describe_user_scram_credentials_request request = {.users_count = -1};
     struct describe_user_scram_credentials_response response;
@@ -54,11 +53,6 @@ static struct page list_users(struct kafka_call *call)
                                         "mechanisms", mechanisms));
     }
     return page_of_json(MHD_HTTP_OK, json_pack("{so}", "users", rows));
-}
-
-struct page access_admin_list_users(const struct page_request *request)
-{
-    return kafka_call_serve(request, list_users);
 }
 
 /* Sets the credential of one mechanism, or deletes it when password is NULL.  Returns the error;
@@ -113,7 +107,7 @@ static struct page alter_user(struct kafka_call *call, const char *user, const c
     return kafka_call_result(second == WIRE_ERROR_RESOURCE_NOT_FOUND ? first : second, message);
 }
 
-static struct page set_password(struct kafka_call *call)
+struct page access_admin_set_password(struct kafka_call *call)
 {
     const char *name = NULL;
     const char *password = NULL;
@@ -124,21 +118,11 @@ static struct page set_password(struct kafka_call *call)
                                : kafka_call_refuse("The password is empty.");
 }
 
-struct page access_admin_set_password(const struct page_request *request)
-{
-    return kafka_call_serve(request, set_password);
-}
-
-static struct page delete_user(struct kafka_call *call)
+struct page access_admin_delete_user(struct kafka_call *call)
 {
     const char *name = NULL;
     return kafka_call_unpack(call, "{ss}", "name", &name) ? alter_user(call, name, NULL)
                                                           : kafka_call_refuse(call->problem.text);
-}
-
-struct page access_admin_delete_user(const struct page_request *request)
-{
-    return kafka_call_serve(request, delete_user);
 }
 
 /* ---- ACLs ---- */
@@ -153,7 +137,7 @@ static const char *pattern_name(int pattern)
     return pattern == ACL_PATTERN_PREFIXED ? "Prefixed" : "Literal";
 }
 
-static struct page list_acls(struct kafka_call *call)
+struct page access_admin_list_acls(struct kafka_call *call)
 {
     const struct wire_string any = wire_string_from(NULL);
     const struct describe_acls_request request = {
@@ -183,11 +167,6 @@ static struct page list_acls(struct kafka_call *call)
         }
     }
     return page_of_json(MHD_HTTP_OK, json_pack("{so sb}", "acls", rows, "enforced", is_enforced));
-}
-
-struct page access_admin_list_acls(const struct page_request *request)
-{
-    return kafka_call_serve(request, list_acls);
 }
 
 /* Returns the number from first to before end that has the name, or else 0, which no ACL has. */
@@ -229,7 +208,7 @@ static const char *read_acl(struct kafka_call *call, struct acl *acl)
     return acl_error(acl);
 }
 
-static struct page create_acl(struct kafka_call *call)
+struct page access_admin_create_acl(struct kafka_call *call)
 {
     struct acl acl;
     const char *problem = read_acl(call, &acl);
@@ -248,12 +227,7 @@ static struct page create_acl(struct kafka_call *call)
     return kafka_call_result(response.results->error_code, response.results->error_message);
 }
 
-struct page access_admin_create_acl(const struct page_request *request)
-{
-    return kafka_call_serve(request, create_acl);
-}
-
-static struct page delete_acl(struct kafka_call *call)
+struct page access_admin_delete_acl(struct kafka_call *call)
 {
     struct acl acl;
     const char *problem = read_acl(call, &acl);
@@ -279,11 +253,6 @@ static struct page delete_acl(struct kafka_call *call)
                : page_of_error(MHD_HTTP_NOT_FOUND, "There is no such ACL.");
 }
 
-struct page access_admin_delete_acl(const struct page_request *request)
-{
-    return kafka_call_serve(request, delete_acl);
-}
-
 /* ---- Quotas ---- */
 
 static void set_member(json_t *object, struct wire_string name, json_t *value)
@@ -291,7 +260,7 @@ static void set_member(json_t *object, struct wire_string name, json_t *value)
     json_object_setn_new(object, name.data, (size_t)name.length, value);
 }
 
-static struct page list_quotas(struct kafka_call *call)
+struct page access_admin_list_quotas(struct kafka_call *call)
 {
     const struct describe_client_quotas_request request = {0};
     struct describe_client_quotas_response response;
@@ -318,12 +287,7 @@ static struct page list_quotas(struct kafka_call *call)
     return page_of_json(MHD_HTTP_OK, json_pack("{so}", "entries", rows));
 }
 
-struct page access_admin_list_quotas(const struct page_request *request)
-{
-    return kafka_call_serve(request, list_quotas);
-}
-
-static struct page alter_quotas(struct kafka_call *call)
+struct page access_admin_alter_quotas(struct kafka_call *call)
 {
     json_t *entity = NULL;
     json_t *quotas = NULL;
@@ -363,9 +327,4 @@ static struct page alter_quotas(struct kafka_call *call)
         return kafka_call_fail(call->error);
     }
     return kafka_call_result(response.entries->error_code, response.entries->error_message);
-}
-
-struct page access_admin_alter_quotas(const struct page_request *request)
-{
-    return kafka_call_serve(request, alter_quotas);
 }

@@ -7,15 +7,15 @@
 #ifndef ADMIN_API_ACCESS_ADMIN_H
 #define ADMIN_API_ACCESS_ADMIN_H
 
-#include "admin/api/page.h"
+#include "admin/api/kafka_call.h"
 
-struct page access_admin_list_users(const struct page_request *request);
-struct page access_admin_set_password(const struct page_request *request);
-struct page access_admin_delete_user(const struct page_request *request);
-struct page access_admin_list_acls(const struct page_request *request);
-struct page access_admin_create_acl(const struct page_request *request);
-struct page access_admin_delete_acl(const struct page_request *request);
-struct page access_admin_list_quotas(const struct page_request *request);
-struct page access_admin_alter_quotas(const struct page_request *request);
+struct page access_admin_list_users(struct kafka_call *call);
+struct page access_admin_set_password(struct kafka_call *call);
+struct page access_admin_delete_user(struct kafka_call *call);
+struct page access_admin_list_acls(struct kafka_call *call);
+struct page access_admin_create_acl(struct kafka_call *call);
+struct page access_admin_delete_acl(struct kafka_call *call);
+struct page access_admin_list_quotas(struct kafka_call *call);
+struct page access_admin_alter_quotas(struct kafka_call *call);
 
 #endif

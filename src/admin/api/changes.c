@@ -4,7 +4,6 @@
  */
 #include "admin/api/changes.h"
 
-#include "admin/api/kafka_call.h"
 #include "base/memory.h"
 #include "base/murmur2.h"
 #include "base/trace.h"
@@ -63,16 +62,16 @@ static bool read_configs(struct create_topics_request_creatable_topic *topic, js
     return configs == NULL || json_is_object(configs);
 }
 
-static struct page create_topic(struct kafka_call *change)
+struct page change_create_topic(struct kafka_call *call)
 {
     const char *name = NULL;
     json_int_t partitions = -1;
     json_int_t replicas = -1;
     json_t *given_configs = NULL;
-    if (json_unpack_ex(change->body, &change->problem, JSON_STRICT, "{ss s?I s?I s?o}", "name",
-                       &name, "partitions", &partitions, "replication_factor", &replicas, "configs",
+    if (json_unpack_ex(call->body, &call->problem, JSON_STRICT, "{ss s?I s?I s?o}", "name", &name,
+                       "partitions", &partitions, "replication_factor", &replicas, "configs",
                        &given_configs) != 0) {
-        return kafka_call_refuse(change->problem.text);
+        return kafka_call_refuse(call->problem.text);
     }
     struct create_topics_request_creatable_topic_config configs[CONFIGS_MAX];
     struct create_topics_request_creatable_topic topic = {
@@ -91,19 +90,14 @@ static struct page create_topic(struct kafka_call *change)
     const struct create_topics_request request = {
         .topics = &topic, .topics_count = 1, .timeout_ms = KAFKA_CALL_TIMEOUT_MS};
     struct create_topics_response response;
-    if (!KAFKA_CALL(change, create_topics, CREATE_TOPICS, &request, &response) ||
+    if (!KAFKA_CALL(call, create_topics, CREATE_TOPICS, &request, &response) ||
         response.topics_count != 1) {
-        return kafka_call_fail(change->error);
+        return kafka_call_fail(call->error);
     }
     if (response.topics->error_code != WIRE_ERROR_NONE) {
         return topic_client_error_page(response.topics->error_code, response.topics->error_message);
     }
     return page_of_json(MHD_HTTP_CREATED, json_pack("{ss}", "name", name));
-}
-
-struct page change_create_topic(const struct page_request *request)
-{
-    return kafka_call_serve(request, create_topic);
 }
 
 /* ---- A test message ---- */
@@ -185,14 +179,14 @@ static void write_produce(struct wire_writer *writer, const struct topic_client 
 
 /* Returns the partition that Java's producer would choose, or -1 when the shard does not respond.
  * A missing topic gives 0, so the produce names the error. */
-static int32_t partition_of_key(const struct kafka_call *change, const char *topic,
+static int32_t partition_of_key(const struct kafka_call *call, const char *topic,
                                 struct wire_string key)
 {
     struct topic_client client;
     if (key.length < 0) {
         return 0;
     }
-    topic_client_open(&client, change->request, topic, NULL, 0, UINT32_MAX);
+    topic_client_open(&client, call->request, topic, NULL, 0, UINT32_MAX);
     int32_t partition =
         client.errors[0] != WIRE_ERROR_NONE
             ? -1
@@ -201,7 +195,7 @@ static int32_t partition_of_key(const struct kafka_call *change, const char *top
     return partition;
 }
 
-static struct page send_bytes(struct kafka_call *change, const char *topic, const json_t *place,
+static struct page send_bytes(struct kafka_call *call, const char *topic, const json_t *place,
                               struct wire_string key, struct wire_string value)
 {
     bool is_by_key = wire_string_equal(wire_string_from(json_string_value(place)), "by_key");
@@ -212,20 +206,20 @@ static struct page send_bytes(struct kafka_call *change, const char *topic, cons
     if (!fits_protocol(topic) || partition < 0 || partition > INT32_MAX) {
         return kafka_call_fail(WIRE_ERROR_UNKNOWN_TOPIC_OR_PARTITION);
     }
-    if (is_by_key && (partition = partition_of_key(change, topic, key)) < 0) {
+    if (is_by_key && (partition = partition_of_key(call, topic, key)) < 0) {
         return kafka_call_fail(WIRE_ERROR_LEADER_NOT_AVAILABLE);
     }
     struct topic_client client;
-    topic_client_open(&client, change->request, topic, NULL, (int32_t)partition, 1);
-    write_produce(&change->writer, &client, key, value);
+    topic_client_open(&client, call->request, topic, NULL, (int32_t)partition, 1);
+    write_produce(&call->writer, &client, key, value);
     enum wire_error error =
         client.errors[0] != WIRE_ERROR_NONE
             ? client.errors[0]
-            : kafka_call_send(change, client.leaders[0], PRODUCE_TYPE, PRODUCE_VERSION);
+            : kafka_call_send(call, client.leaders[0], PRODUCE_TYPE, PRODUCE_VERSION);
     topic_client_close(&client);
     struct produce_response response;
     if (error != WIRE_ERROR_NONE ||
-        !produce_response_decode(&response, PRODUCE_VERSION, &change->cursor) ||
+        !produce_response_decode(&response, PRODUCE_VERSION, &call->cursor) ||
         response.responses_count != 1 || response.responses->partition_responses_count != 1) {
         return kafka_call_fail(error);
     }
@@ -234,42 +228,36 @@ static struct page send_bytes(struct kafka_call *change, const char *topic, cons
     if (result->error_code != WIRE_ERROR_NONE) {
         return topic_client_error_page(result->error_code, result->error_message);
     }
-    change_audit(change->request, "The console has sent a message", topic, NULL);
+    change_audit(call->request, "The console has sent a message", topic, NULL);
     return page_of_json(MHD_HTTP_CREATED, json_pack("{sI sI}", "partition", partition, "offset",
                                                     (json_int_t)result->base_offset));
 }
 
-static struct page send_record(struct kafka_call *change)
+struct page change_send_record(struct kafka_call *call)
 {
     const char *topic = NULL;
     json_t *place = NULL;
     struct typed_part key = {.text = json_null()};
     struct typed_part value = {0};
-    if (json_unpack_ex(change->body, &change->problem, JSON_STRICT,
-                       "{ss s?o s?o so s?I s?I s?s s?s}", "topic", &topic, "partition", &place,
-                       "key", &key.text, "value", &value.text, "key_schema_id", &key.schema_id,
-                       "value_schema_id", &value.schema_id, "key_message", &key.message,
-                       "value_message", &value.message) != 0) {
-        return kafka_call_refuse(change->problem.text);
+    if (json_unpack_ex(call->body, &call->problem, JSON_STRICT, "{ss s?o s?o so s?I s?I s?s s?s}",
+                       "topic", &topic, "partition", &place, "key", &key.text, "value", &value.text,
+                       "key_schema_id", &key.schema_id, "value_schema_id", &value.schema_id,
+                       "key_message", &key.message, "value_message", &value.message) != 0) {
+        return kafka_call_refuse(call->problem.text);
     }
     if (!is_text_or_null(key.text) || !is_text_or_null(value.text)) {
         return kafka_call_refuse("Key and value must be strings or null.");
     }
     struct schema_failure failure = {0};
-    bool fits = encode_part(change->request, "key", &key, &failure) &&
-                encode_part(change->request, "value", &value, &failure);
+    bool fits = encode_part(call->request, "key", &key, &failure) &&
+                encode_part(call->request, "value", &value, &failure);
     unsigned status =
         failure.code >= REGISTRY_STORE_FAILED ? MHD_HTTP_SERVICE_UNAVAILABLE : MHD_HTTP_BAD_REQUEST;
-    struct page page = fits ? send_bytes(change, topic, place, key.bytes, value.bytes)
+    struct page page = fits ? send_bytes(call, topic, place, key.bytes, value.bytes)
                             : page_of_error(status, failure.message);
     memory_free(key.encoded);
     memory_free(value.encoded);
     return page;
-}
-
-struct page change_send_record(const struct page_request *request)
-{
-    return kafka_call_serve(request, send_record);
 }
 
 /* ---- New offsets for a group ---- */
@@ -302,7 +290,7 @@ static enum wire_error find_targets(struct topic_client *client, int64_t time_ms
 }
 
 /* Commits as no member, which a coordinator allows only while the group has none. */
-static enum wire_error commit(struct kafka_call *change, const struct topic_client *client,
+static enum wire_error commit(struct kafka_call *call, const struct topic_client *client,
                               const char *group, const int64_t *offsets)
 {
     struct offset_commit_request_offset_commit_request_topic topic = {
@@ -319,16 +307,16 @@ static enum wire_error commit(struct kafka_call *change, const struct topic_clie
     request.generation_id_or_member_epoch = -1;
     request.topics = &topic;
     request.topics_count = 1;
-    offset_commit_request_encode(&request, OFFSET_COMMIT_VERSION, &change->writer);
+    offset_commit_request_encode(&request, OFFSET_COMMIT_VERSION, &call->writer);
     memory_free(topic.partitions);
 
     enum wire_error error =
-        kafka_call_send(change, client->coordinator, OFFSET_COMMIT_TYPE, OFFSET_COMMIT_VERSION);
+        kafka_call_send(call, client->coordinator, OFFSET_COMMIT_TYPE, OFFSET_COMMIT_VERSION);
     if (error != WIRE_ERROR_NONE) {
         return error;
     }
     struct offset_commit_response response;
-    if (!offset_commit_response_decode(&response, OFFSET_COMMIT_VERSION, &change->cursor) ||
+    if (!offset_commit_response_decode(&response, OFFSET_COMMIT_VERSION, &call->cursor) ||
         response.topics_count != 1) {
         return WIRE_ERROR_NETWORK_EXCEPTION;
     }
@@ -338,15 +326,15 @@ static enum wire_error commit(struct kafka_call *change, const struct topic_clie
     return error;
 }
 
-static struct page rewind_group(struct kafka_call *change)
+struct page change_rewind_group(struct kafka_call *call)
 {
     const char *group = NULL;
     const char *topic = NULL;
     json_t *target = NULL;
     int64_t time_ms = 0;
-    if (json_unpack_ex(change->body, &change->problem, JSON_STRICT, "{ss ss so}", "group", &group,
+    if (json_unpack_ex(call->body, &call->problem, JSON_STRICT, "{ss ss so}", "group", &group,
                        "topic", &topic, "to", &target) != 0) {
-        return kafka_call_refuse(change->problem.text);
+        return kafka_call_refuse(call->problem.text);
     }
     if (!fits_protocol(group) || !fits_protocol(topic)) {
         return kafka_call_refuse("A name is too long.");
@@ -355,11 +343,11 @@ static struct page rewind_group(struct kafka_call *change)
         return kafka_call_refuse("The target must be earliest, latest or a time.");
     }
     struct topic_client client;
-    topic_client_open(&client, change->request, topic, group, 0, UINT32_MAX);
+    topic_client_open(&client, call->request, topic, group, 0, UINT32_MAX);
     int64_t *offsets = memory_allocate(client.count * sizeof *offsets);
     enum wire_error error = find_targets(&client, time_ms, offsets);
     if (error == WIRE_ERROR_NONE) {
-        error = commit(change, &client, group, offsets);
+        error = commit(call, &client, group, offsets);
     }
     json_t *committed = json_array();
     for (uint32_t i = 0; i < client.count; i++) {
@@ -371,11 +359,6 @@ static struct page rewind_group(struct kafka_call *change)
         json_decref(committed);
         return kafka_call_fail(error);
     }
-    change_audit(change->request, "The console has set the offsets of a group", topic, group);
+    change_audit(call->request, "The console has set the offsets of a group", topic, group);
     return page_of_json(MHD_HTTP_OK, json_pack("{so}", "offsets", committed));
-}
-
-struct page change_rewind_group(const struct page_request *request)
-{
-    return kafka_call_serve(request, rewind_group);
 }

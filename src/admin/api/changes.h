@@ -7,11 +7,11 @@
 #ifndef ADMIN_API_CHANGES_H
 #define ADMIN_API_CHANGES_H
 
-#include "admin/api/page.h"
+#include "admin/api/kafka_call.h"
 
-struct page change_create_topic(const struct page_request *request);
-struct page change_send_record(const struct page_request *request);
-struct page change_rewind_group(const struct page_request *request);
+struct page change_create_topic(struct kafka_call *call);
+struct page change_send_record(struct kafka_call *call);
+struct page change_rewind_group(struct kafka_call *call);
 
 /* Logs a change that the handlers take for everyday work.  group: may be NULL. */
 void change_audit(const struct page_request *request, const char *message, const char *topic,

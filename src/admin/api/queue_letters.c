@@ -5,7 +5,6 @@
 #include "admin/api/queue_letters.h"
 
 #include "admin/api/changes.h"
-#include "admin/api/kafka_call.h"
 #include "broker/state/broker_process.h"
 #include "io/clock.h"
 #include "redrive/redrive.h"
@@ -159,7 +158,7 @@ static json_t *run(struct kafka_call *call, const struct redrive_order *order,
 
 /* ---- The pages ---- */
 
-static struct page list_letters(struct kafka_call *call)
+struct page queue_letters_list(struct kafka_call *call)
 {
     const struct redrive_order order = {.queue = page_parameter(call->request, "queue"),
                                         .count_max = ROWS_MAX,
@@ -178,12 +177,7 @@ static struct page list_letters(struct kafka_call *call)
                                   "letters", rows, "more", result.has_more));
 }
 
-struct page queue_letters_list(const struct page_request *request)
-{
-    return kafka_call_serve(request, list_letters);
-}
-
-static struct page redrive(struct kafka_call *call)
+struct page queue_letters_redrive(struct kafka_call *call)
 {
     const char *queue = NULL;
     json_int_t count = INT64_MAX;
@@ -209,9 +203,4 @@ static struct page redrive(struct kafka_call *call)
                         json_pack("{sI sI sI sI so sb}", "released", result.released, "sent",
                                   result.sent, "skipped", result.skipped, "repeated",
                                   result.repeated, "left_out", rows, "more", result.has_more));
-}
-
-struct page queue_letters_redrive(const struct page_request *request)
-{
-    return kafka_call_serve(request, redrive);
 }

@@ -8,9 +8,9 @@
 #ifndef ADMIN_API_QUEUE_LETTERS_H
 #define ADMIN_API_QUEUE_LETTERS_H
 
-#include "admin/api/page.h"
+#include "admin/api/kafka_call.h"
 
-struct page queue_letters_list(const struct page_request *request);
-struct page queue_letters_redrive(const struct page_request *request);
+struct page queue_letters_list(struct kafka_call *call);
+struct page queue_letters_redrive(struct kafka_call *call);
 
 #endif

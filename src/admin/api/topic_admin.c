@@ -4,7 +4,6 @@
  */
 #include "admin/api/topic_admin.h"
 
-#include "admin/api/kafka_call.h"
 #include "broker/api/topic/config_resource.h"
 #include "broker/state/effective_config.h"
 #include "wire/create_partitions.h"
@@ -37,7 +36,7 @@ static const char *source_name(int8_t source)
     }
 }
 
-static struct page list_configs(struct kafka_call *call)
+struct page topic_admin_list_configs(struct kafka_call *call)
 {
     struct describe_configs_request_describe_configs_resource resource = {
         .resource_type = CONFIG_RESOURCE_TOPIC,
@@ -75,12 +74,7 @@ static struct page list_configs(struct kafka_call *call)
     return page_of_json(MHD_HTTP_OK, json_pack("{so}", "configs", rows));
 }
 
-struct page topic_admin_list_configs(const struct page_request *request)
-{
-    return kafka_call_serve(request, list_configs);
-}
-
-static struct page alter_configs(struct kafka_call *call)
+struct page topic_admin_alter_configs(struct kafka_call *call)
 {
     const char *name = NULL;
     json_t *given = NULL;
@@ -119,12 +113,7 @@ static struct page alter_configs(struct kafka_call *call)
     return kafka_call_result(response.responses->error_code, response.responses->error_message);
 }
 
-struct page topic_admin_alter_configs(const struct page_request *request)
-{
-    return kafka_call_serve(request, alter_configs);
-}
-
-static struct page add_partitions(struct kafka_call *call)
+struct page topic_admin_add_partitions(struct kafka_call *call)
 {
     const char *name = NULL;
     json_int_t count = 0;
@@ -146,12 +135,7 @@ static struct page add_partitions(struct kafka_call *call)
     return kafka_call_result(response.results->error_code, response.results->error_message);
 }
 
-struct page topic_admin_add_partitions(const struct page_request *request)
-{
-    return kafka_call_serve(request, add_partitions);
-}
-
-static struct page delete_topic(struct kafka_call *call)
+struct page topic_admin_delete(struct kafka_call *call)
 {
     const char *given = NULL;
     if (!kafka_call_unpack(call, "{ss}", "name", &given)) {
@@ -166,9 +150,4 @@ static struct page delete_topic(struct kafka_call *call)
         return kafka_call_fail(call->error);
     }
     return kafka_call_result(response.responses->error_code, response.responses->error_message);
-}
-
-struct page topic_admin_delete(const struct page_request *request)
-{
-    return kafka_call_serve(request, delete_topic);
 }

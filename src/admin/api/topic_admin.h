@@ -7,11 +7,11 @@
 #ifndef ADMIN_API_TOPIC_ADMIN_H
 #define ADMIN_API_TOPIC_ADMIN_H
 
-#include "admin/api/page.h"
+#include "admin/api/kafka_call.h"
 
-struct page topic_admin_list_configs(const struct page_request *request);
-struct page topic_admin_alter_configs(const struct page_request *request);
-struct page topic_admin_add_partitions(const struct page_request *request);
-struct page topic_admin_delete(const struct page_request *request);
+struct page topic_admin_list_configs(struct kafka_call *call);
+struct page topic_admin_alter_configs(struct kafka_call *call);
+struct page topic_admin_add_partitions(struct kafka_call *call);
+struct page topic_admin_delete(struct kafka_call *call);
 
 #endif
