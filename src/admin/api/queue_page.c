@@ -95,11 +95,8 @@ static void ask_brokers(struct survey *survey, const struct step *step)
         }
         wire_writer_free(&writer);
     }
-    if (count > 0) {
-        broker_calls_run(request->broker,
-                         request->sender.kind == SENDER_USER ? &request->client : NULL, calls,
-                         count, WAIT_MS);
-    }
+    broker_calls_run(request->broker, request->sender.kind == SENDER_USER ? &request->client : NULL,
+                     calls, count, WAIT_MS);
     for (size_t i = 0; i < count; i++) {
         struct arena arena;
         struct wire_cursor cursor;

@@ -238,9 +238,7 @@ void topic_client_ask(struct topic_question *question)
         calls[i].version = question->version;
         calls[i].body = wire_writer_take(&writer);
     }
-    if (count > 0) {
-        broker_calls_run(client->request->broker, &client->request->client, calls, count, WAIT_MS);
-    }
+    broker_calls_run(client->request->broker, &client->request->client, calls, count, WAIT_MS);
     for (uint32_t i = 0; i < count; i++) {
         read_response(question, &calls[i]);
         buf_release(calls[i].response);

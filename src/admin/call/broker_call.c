@@ -181,6 +181,9 @@ static void run_round(struct broker_shard *shard, struct round *round, uint32_t 
 void broker_calls_run(struct broker *broker, const struct client *client, struct broker_call *calls,
                       size_t count, uint32_t wait_ms)
 {
+    if (count == 0) {
+        return;
+    }
     struct round *round = round_new(calls, count);
     round->client = client != NULL ? *client : (struct client){.is_broker = true};
     round->client.needs_acls = client != NULL && !access_exempts(broker->config, client->principal);

@@ -68,9 +68,7 @@ static void collect_reports(const struct observer *observer, struct cluster_view
             broker->report_state = REPORT_DOWN;
         }
     }
-    if (count > 0) {
-        broker_calls_run(observer->broker, NULL, calls, count, WAIT_MS);
-    }
+    broker_calls_run(observer->broker, NULL, calls, count, WAIT_MS);
     for (size_t i = 0; i < count; i++) {
         struct view_broker *broker = view_broker(view, calls[i].broker_id);
         if (calls[i].error == WIRE_ERROR_NONE) {
@@ -91,9 +89,7 @@ static void collect_backlogs(const struct observer *observer, struct cluster_vie
             calls[count++] = report_call(&view->brokers[i], false);
         }
     }
-    if (count > 0) {
-        broker_calls_run(observer->broker, NULL, calls, count, WAIT_MS);
-    }
+    broker_calls_run(observer->broker, NULL, calls, count, WAIT_MS);
     for (size_t i = 0; i < count; i++) {
         view_take_backlogs(view, view_broker(view, calls[i].broker_id), calls[i].response);
     }
@@ -115,9 +111,7 @@ static void measure_lag(const struct observer *observer, struct cluster_view *vi
             };
         }
     }
-    if (count > 0) {
-        broker_calls_run(observer->broker, NULL, calls, count, WAIT_MS);
-    }
+    broker_calls_run(observer->broker, NULL, calls, count, WAIT_MS);
     for (size_t i = 0; i < count; i++) {
         const struct view_broker *broker = view_broker(view, calls[i].broker_id);
         view_take_lag(view, &questions[broker - view->brokers], calls[i].response);
