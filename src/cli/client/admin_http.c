@@ -26,7 +26,6 @@ struct call {
     const struct tool_options *options;
     const char *address; /* without the scheme */
     const char *method;  /* NULL: GET */
-    const char *sent;    /* JSON; NULL: the request has no body */
     CURL *registry;      /* the open handle of a schema registry; NULL: an admin port */
     bool uses_tls;
     CURLcode result;
@@ -112,7 +111,8 @@ static CURLcode set_tls(CURL *curl, struct call *call)
     return curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, lend_trust);
 }
 
-static void perform(struct call *call, const char *path, struct body *body)
+/* sent: JSON, or NULL for a request without a body. */
+static void perform(struct call *call, const char *path, const char *sent, struct body *body)
 {
     char url[ADMIN_HTTP_PATH_BYTES + 512];
     CURL *curl = call->registry != NULL ? call->registry : curl_easy_init();
@@ -131,10 +131,10 @@ static void perform(struct call *call, const char *path, struct body *body)
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, body);
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, call->method);
     struct curl_slist *headers = NULL;
-    if (call->sent != NULL) {
+    if (sent != NULL) {
         headers = curl_slist_append(NULL, "Content-Type: application/json");
         curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, call->sent);
+        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, sent);
     }
     call->result = call->uses_tls ? set_tls(curl, call) : CURLE_OK;
     if (may_send_secret(call)) {
@@ -241,16 +241,27 @@ static void explain(const struct call *call, struct admin_http_error *error)
     }
 }
 
+/* Sends the request, with the document as its body unless that is NULL.  The caller frees the
+ * response's data. */
+static struct body exchange(struct call *call, const char *path, const json_t *document)
+{
+    struct body body = {NULL, 0};
+    char *sent = document != NULL ? json_dumps(document, JSON_COMPACT) : NULL;
+    call->uses_tls = call->options->security->uses_tls;
+    take_scheme(call, "http://", false);
+    take_scheme(call, "https://", true);
+    perform(call, path, sent, &body);
+    free(sent);
+    return body;
+}
+
 /* Returns false with an error.  The caller frees the response's data in both cases. */
 static bool get(const struct tool_options *options, const char *address, const char *path,
                 struct body *body, struct admin_http_error *error)
 {
-    struct call call = {
-        .options = options, .address = address, .uses_tls = options->security->uses_tls};
+    struct call call = {.options = options, .address = address};
     *error = (struct admin_http_error){0};
-    take_scheme(&call, "http://", false);
-    take_scheme(&call, "https://", true);
-    perform(&call, path, body);
+    *body = exchange(&call, path, NULL);
     if (call.result != CURLE_OK || call.status != 200) {
         explain(&call, error);
         return false;
@@ -287,19 +298,10 @@ json_t *admin_http_get_text(const struct tool_options *options, const char *addr
 json_t *admin_http_send(const struct tool_options *options, const char *address, const char *method,
                         const char *path, const json_t *document, struct admin_http_error *error)
 {
-    char *sent = document != NULL ? json_dumps(document, JSON_COMPACT) : NULL;
-    struct call call = {.options = options,
-                        .address = address,
-                        .method = method,
-                        .sent = sent,
-                        .uses_tls = options->security->uses_tls};
-    struct body body = {NULL, 0};
-    take_scheme(&call, "http://", false);
-    take_scheme(&call, "https://", true);
-    perform(&call, path, &body);
+    struct call call = {.options = options, .address = address, .method = method};
+    struct body body = exchange(&call, path, document);
     json_t *response = call.result == CURLE_OK ? json_loadb(body.data, body.length, 0, NULL) : NULL;
     free(body.data);
-    free(sent);
     if (response != NULL && call.status / 100 == 2) {
         return response;
     }
@@ -324,24 +326,15 @@ int admin_http_ask_registry(const struct tool_options *options, void **connectio
                             const json_t *document, json_t **response,
                             struct admin_http_error *error)
 {
-    char *sent = document != NULL ? json_dumps(document, JSON_COMPACT) : NULL;
     *connection = *connection != NULL ? *connection : curl_easy_init();
     ensure(*connection != NULL);
-    struct call call = {.options = options,
-                        .address = address,
-                        .method = method,
-                        .sent = sent,
-                        .registry = *connection,
-                        .uses_tls = options->security->uses_tls};
-    struct body body = {NULL, 0};
-    take_scheme(&call, "http://", false);
-    take_scheme(&call, "https://", true);
-    perform(&call, path, &body);
+    struct call call = {
+        .options = options, .address = address, .method = method, .registry = *connection};
+    struct body body = exchange(&call, path, document);
     *response = call.result == CURLE_OK
                     ? json_loadb(body.data, body.length, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL)
                     : NULL;
     free(body.data);
-    free(sent);
     explain(&call, error);
     return call.result == CURLE_OK ? (int)call.status : 0;
 }
@@ -358,9 +351,7 @@ bool admin_http_is_plain(const struct tool_options *options, const char *address
     struct security none = {0};
     const struct tool_options anonymous = {.timeout_ms = options->timeout_ms, .security = &none};
     struct call call = {.options = &anonymous, .address = address};
-    struct body body = {NULL, 0};
-    perform(&call, "/healthz", &body);
-    free(body.data);
+    free(exchange(&call, "/healthz", NULL).data);
     return call.result == CURLE_OK;
 }
 
