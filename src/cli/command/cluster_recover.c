@@ -40,7 +40,6 @@ struct report {
     unsigned affected_id; /* another broker that may have something to recover; 0: none */
     unsigned awaited_id;  /* a broker for which a group without a leader waits; 0: none */
     unsigned long long leaderless_group_id;
-    bool knows_offline; /* false: the broker is of a release that does not look */
 };
 
 /* ---- Files ---- */
@@ -82,8 +81,7 @@ static bool read_report(const struct recovery *recovery, struct report *report)
                         &report->affected_id, &report->awaited_id, &report->leaderless_group_id);
     fclose(file);
     unlink(path);
-    report->knows_offline = fields >= 11;
-    return fields >= 10;
+    return fields >= 12; /* a broker of the previous release omits the last two */
 }
 
 /* Writes the order and waits for the response.  Returns TOOL_FAILED after a message. */
@@ -152,12 +150,6 @@ static void print_plan(const struct recovery *recovery, const struct report *rep
           "  - A broker that still has its data is not lost: start it instead.  If it runs where\n"
           "    the others cannot reach it, there will be two clusters with contradicting data.\n\n",
           stderr);
-    if (!report->knows_offline) {
-        fputs(
-            "This broker's release does not check that the others run, and may give out producer\n"
-            "ids twice.  Start it with the new release first, or stop all producers now.\n\n",
-            stderr);
-    }
 }
 
 /* Returns TOOL_DONE when the operator confirms, another status after a message. */
