@@ -218,8 +218,9 @@ struct topic_rules config_rules(const struct config_values *configs)
 
 /* ---- Changes ---- */
 
-static int16_t alter(struct admin_client *admin, enum config_resource type, struct wire_string name,
-                     const struct config_change *changes, int32_t count, bool only_validates)
+int16_t configs_alter(struct admin_client *admin, enum config_resource type,
+                      struct wire_string name, const struct config_change *changes, int32_t count,
+                      bool only_validates)
 {
     struct incremental_alter_configs_request_alter_configs_resource resource = {
         .resource_type = (int8_t)type,
@@ -243,21 +244,9 @@ static int16_t alter(struct admin_client *admin, enum config_resource type, stru
                             response.responses->error_message);
 }
 
-int16_t configs_change(struct admin_client *admin, enum config_resource type,
-                       struct wire_string name, const struct config_change *changes, int32_t count)
-{
-    return alter(admin, type, name, changes, count, false);
-}
-
-int16_t configs_validate(struct admin_client *admin, enum config_resource type,
-                         struct wire_string name, const struct config_change *changes,
-                         int32_t count)
-{
-    return alter(admin, type, name, changes, count, true);
-}
-
 int16_t configs_change_topic(struct admin_client *admin, const char *topic,
                              const struct config_change *changes, int32_t count)
 {
-    return configs_change(admin, CONFIG_RESOURCE_TOPIC, wire_string_from(topic), changes, count);
+    return configs_alter(admin, CONFIG_RESOURCE_TOPIC, wire_string_from(topic), changes, count,
+                         false);
 }

@@ -54,14 +54,12 @@ struct config_change {
     const char *value; /* NULL: the topic returns to the default */
 };
 
-/* These three return the broker's error code; the client then has the reason. */
-int16_t configs_change(struct admin_client *admin, enum config_resource type,
-                       struct wire_string name, const struct config_change *changes, int32_t count);
+/* Both return the broker's error code; the client then has the reason.  only_validates: asks
+ * whether the broker would accept the changes. */
+int16_t configs_alter(struct admin_client *admin, enum config_resource type,
+                      struct wire_string name, const struct config_change *changes, int32_t count,
+                      bool only_validates);
 int16_t configs_change_topic(struct admin_client *admin, const char *topic,
                              const struct config_change *changes, int32_t count);
-/* Asks whether the broker would accept the changes. */
-int16_t configs_validate(struct admin_client *admin, enum config_resource type,
-                         struct wire_string name, const struct config_change *changes,
-                         int32_t count);
 
 #endif

@@ -108,9 +108,9 @@ static int alter(struct admin_client *admin, const struct configuration *configu
 {
     bool is_dry_run = tool_has_flag(admin->options, "--dry-run");
     const char *done = is_dry_run ? "would configure" : "configured";
-    int16_t error = (is_dry_run ? configs_validate : configs_change)(
-        admin, configuration->type, wire_string_from(configuration->name), configuration->changes,
-        (int32_t)configuration->count);
+    int16_t error =
+        configs_alter(admin, configuration->type, wire_string_from(configuration->name),
+                      configuration->changes, (int32_t)configuration->count, is_dry_run);
     if (error != WIRE_ERROR_NONE) {
         return admin_check_result(admin, configuration->subject, error);
     }

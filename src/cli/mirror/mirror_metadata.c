@@ -88,8 +88,8 @@ static void change_group(struct mirror *mirror, const char *group,
                          const struct config_change *changes, int32_t count)
 {
     struct admin_client *target = mirror->target;
-    int16_t error =
-        configs_change(target, CONFIG_RESOURCE_GROUP, wire_string_from(group), changes, count);
+    int16_t error = configs_alter(target, CONFIG_RESOURCE_GROUP, wire_string_from(group), changes,
+                                  count, false);
     if (error != WIRE_ERROR_NONE) {
         char subject[400];
         snprintf(subject, sizeof subject, "the config %s of the group %s", changes->name, group);
@@ -105,8 +105,8 @@ static void change_group_in_parts(struct mirror *mirror, const char *group,
 {
     struct config_change letters[GROUP_CONFIG_KEYS];
     int32_t letter_count = 0;
-    if (count > 1 && configs_change(mirror->target, CONFIG_RESOURCE_GROUP, wire_string_from(group),
-                                    changes, count) == WIRE_ERROR_NONE) {
+    if (count > 1 && configs_alter(mirror->target, CONFIG_RESOURCE_GROUP, wire_string_from(group),
+                                   changes, count, false) == WIRE_ERROR_NONE) {
         return;
     }
     for (int32_t i = 0; i < count; i++) {

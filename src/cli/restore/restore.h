@@ -126,10 +126,10 @@ bool restore_group_configs(struct restore *restore);
 bool restore_topic_defaults(struct restore *restore);
 bool restore_quotas(struct restore *restore);
 bool restore_broker_configs(struct restore *restore);
-/* Only validates in a dry run.  Returns the broker's error code. */
-int16_t restore_change_configs(const struct restore *restore, enum config_resource type,
-                               struct wire_string name, const struct config_change *changes,
-                               int32_t count);
+/* Only validates in a dry run.  Returns false after a message about the subject. */
+bool restore_change_configs(struct restore *restore, const char *subject, enum config_resource type,
+                            struct wire_string name, const struct config_change *changes,
+                            int32_t count);
 
 /* ---- restore_records.c ---- */
 

@@ -119,14 +119,13 @@ bool restore_acls(struct restore *restore)
 
 /* ---- Configs ---- */
 
-int16_t restore_change_configs(const struct restore *restore, enum config_resource type,
-                               struct wire_string name, const struct config_change *changes,
-                               int32_t count)
+bool restore_change_configs(struct restore *restore, const char *subject, enum config_resource type,
+                            struct wire_string name, const struct config_change *changes,
+                            int32_t count)
 {
-    if (restore->wishes->is_dry_run) {
-        return configs_validate(restore->admin, type, name, changes, count);
-    }
-    return configs_change(restore->admin, type, name, changes, count);
+    int16_t error =
+        configs_alter(restore->admin, type, name, changes, count, restore->wishes->is_dry_run);
+    return restore_is_done(restore, subject, error);
 }
 
 static bool restore_group_config(struct restore *restore, const struct group_config *config)
@@ -149,9 +148,8 @@ static bool restore_group_config(struct restore *restore, const struct group_con
             snprintf(values[key], sizeof values[key], "%d", config->numbers[key]);
         }
     }
-    return restore_is_done(
-        restore, admin_copy_string(admin, config->group_id),
-        restore_change_configs(restore, CONFIG_RESOURCE_GROUP, config->group_id, changes, count));
+    return restore_change_configs(restore, admin_copy_string(admin, config->group_id),
+                                  CONFIG_RESOURCE_GROUP, config->group_id, changes, count);
 }
 
 /* Restores the dynamic configs of all brokers, and of each whose id the cluster has. */
@@ -175,9 +173,8 @@ static bool restore_dynamic_configs(struct restore *restore, bool of_topics)
             snprintf(name, sizeof name, "%u", id);
         }
         if (count > 0 &&
-            !restore_is_done(restore, "configs of brokers",
-                             restore_change_configs(restore, CONFIG_RESOURCE_BROKER,
-                                                    wire_string_from(name), changes, count))) {
+            !restore_change_configs(restore, "configs of brokers", CONFIG_RESOURCE_BROKER,
+                                    wire_string_from(name), changes, count)) {
             return false;
         }
     }

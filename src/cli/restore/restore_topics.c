@@ -231,10 +231,9 @@ static bool adjust(struct restore *restore, const struct restored_topic *topic)
         }
     }
     return wished.config_count == 0 ||
-           restore_is_done(restore, topic->name,
-                           restore_change_configs(restore, CONFIG_RESOURCE_TOPIC,
-                                                  wire_string_from(topic->name), wished.configs,
-                                                  wished.config_count));
+           restore_change_configs(restore, topic->name, CONFIG_RESOURCE_TOPIC,
+                                  wire_string_from(topic->name), wished.configs,
+                                  wished.config_count);
 }
 
 static bool create(struct restore *restore, struct restored_topic *topic)
