@@ -7,6 +7,7 @@
 #include "cli/tool/document.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 #define TRY_MS_MAX 5000 /* longest wait for a broker that hangs */
 
@@ -60,9 +61,7 @@ static void explain(const struct search *search, struct admin_http_error *reason
 json_t *cluster_view(const struct tool_options *options, struct admin_http_error *reason)
 {
     struct search search = {.options = *options};
-    if (search.options.timeout_ms > TRY_MS_MAX) {
-        search.options.timeout_ms = TRY_MS_MAX;
-    }
+    search.options.timeout_ms = MIN(options->timeout_ms, TRY_MS_MAX);
     search.options.admin_addresses = addresses_of_admin(options, reason);
     if (search.options.admin_addresses == NULL) {
         return NULL;

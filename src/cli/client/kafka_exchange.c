@@ -4,6 +4,7 @@
  */
 #include "cli/client/kafka_exchange.h"
 
+#include "base/big_endian.h"
 #include "wire/request_types.h"
 
 #include <string.h>
@@ -77,8 +78,7 @@ static struct buf *receive_frame(struct channel *channel, uint32_t bytes_max)
     if (!channel_await(channel) || !channel_receive(channel, size, sizeof size)) {
         return NULL;
     }
-    uint32_t length =
-        (uint32_t)size[0] << 24 | (uint32_t)size[1] << 16 | (uint32_t)size[2] << 8 | size[3];
+    uint32_t length = (uint32_t)big_endian_get(size, sizeof size);
     if (length > bytes_max) {
         channel_fail(channel, CHANNEL_BROKEN,
                      "the answer is larger than %u MiB, or not Kafka's protocol", bytes_max >> 20);

@@ -160,8 +160,7 @@ static size_t id_length(struct message_bytes bytes)
     return bytes.length >= GUID_BYTES && bytes.data[0] == 1 ? GUID_BYTES : 0;
 }
 
-static struct reader *add_reader(struct schema_codec *codec, const char *prefix, size_t length,
-                                 struct arena *arena)
+static struct reader *add_reader(struct schema_codec *codec, const char *prefix, size_t length)
 {
     struct reader *reader = memory_allocate_zeroed(sizeof *reader);
     if (codec->readers.count == READERS_MAX) {
@@ -170,11 +169,9 @@ static struct reader *add_reader(struct schema_codec *codec, const char *prefix,
     if (length == ID_BYTES) {
         snprintf(reader->name, sizeof reader->name, "%d", read_id(prefix));
     } else {
-        const char *hex =
-            message_encode((struct message_bytes){prefix + 1, length - 1}, ENCODING_HEX, arena)
-                .data;
-        snprintf(reader->name, sizeof reader->name, "%.8s-%.4s-%.4s-%.4s-%.12s", hex, hex + 8,
-                 hex + 12, hex + 16, hex + 20);
+        struct uuid named;
+        memcpy(named.bytes, prefix + 1, sizeof named.bytes);
+        uuid_format_hex(&named, reader->name);
     }
     json_t *document = registry_http_ask(&codec->registry, "GET", NULL, "/schemas/%s/%s",
                                          length == ID_BYTES ? "ids" : "guids", reader->name);
@@ -192,8 +189,7 @@ static struct reader *add_reader(struct schema_codec *codec, const char *prefix,
 /* Returns NULL for an empty or missing name. */
 static const char *copy_name(const char *name, struct arena *arena)
 {
-    size_t length = name != NULL ? strlen(name) : 0;
-    return length > 0 ? memcpy(arena_allocate(arena, length + 1), name, length + 1) : NULL;
+    return name != NULL && *name != 0 ? arena_copy_text(arena, name) : NULL;
 }
 
 bool schema_codec_decode(struct schema_codec *codec, struct message *message, enum schema_part part,
@@ -206,7 +202,7 @@ bool schema_codec_decode(struct schema_codec *codec, struct message *message, en
     }
     struct reader *reader = map_get_bytes(&codec->readers, bytes.data, length);
     if (reader == NULL) {
-        reader = add_reader(codec, bytes.data, length, arena);
+        reader = add_reader(codec, bytes.data, length);
     }
     struct schema_bytes json;
     struct schema_error error;
@@ -310,7 +306,7 @@ static const char *encode_part(struct schema_codec *codec, struct message *messa
     }
     if (schema == NULL) {
         const struct reader *known = map_get_bytes(&codec->readers, prefix.data, prefix.length);
-        known = known != NULL ? known : add_reader(codec, prefix.data, prefix.length, arena);
+        known = known != NULL ? known : add_reader(codec, prefix.data, prefix.length);
         schema = known->schema;
         if (schema != NULL && origin->guid != NULL && strcmp(origin->guid, known->guid) != 0) {
             snprintf(codec->problem, sizeof codec->problem,

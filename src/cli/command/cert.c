@@ -170,7 +170,6 @@ static int run_cert(const struct tool_options *options)
 {
     const char *brokers = tool_take_option(options, "--for");
     const char *hosts = tool_take_option(options, "--hosts");
-    const char *days = tool_take_option(options, "--days");
     bool is_renewal = tool_has_flag(options, "--renew");
     struct plan plan = {.directory = tool_take_option(options, "--directory"),
                         .cluster = tool_take_option(options, "--cluster"),
@@ -184,8 +183,7 @@ static int run_cert(const struct tool_options *options)
     if (plan.cluster != NULL && !cluster_name_is_good(plan.cluster)) {
         return tool_usage("--cluster: '%.80s' is not allowed; " CLUSTER_NAME_RULE, plan.cluster);
     }
-    if (days != NULL &&
-        !tool_parse_number("--days", days, 1, CERTIFICATE_DAYS_MAX, &plan.request.days)) {
+    if (!tool_take_number(options, "--days", 1, CERTIFICATE_DAYS_MAX, &plan.request.days)) {
         return TOOL_USAGE;
     }
     if ((brokers != NULL || !is_renewal) &&

@@ -24,7 +24,6 @@ static bool is_good_name(const char *name)
 static int read_request(const struct tool_options *options, struct certificate_request *request)
 {
     bool is_client = request->use == CERTIFICATE_CLIENT;
-    const char *days = tool_take_option(options, "--days");
     request->name = tool_positional(options, 0);
     request->hosts = tool_take_option(options, "--hosts");
     request->is_renewal = tool_has_flag(options, "--renew");
@@ -36,8 +35,7 @@ static int read_request(const struct tool_options *options, struct certificate_r
     if (!is_client && !request->is_renewal && request->hosts == NULL) {
         return tool_usage("cert listener needs --hosts: the names and addresses that clients dial");
     }
-    return days == NULL ||
-                   tool_parse_number("--days", days, 1, CERTIFICATE_DAYS_MAX, &request->days)
+    return tool_take_number(options, "--days", 1, CERTIFICATE_DAYS_MAX, &request->days)
                ? TOOL_DONE
                : TOOL_USAGE;
 }

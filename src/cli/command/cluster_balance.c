@@ -37,15 +37,6 @@ int cluster_balance_ask(const struct tool_options *options, struct balance_excha
     return controller_call(options->admin, send_request, exchange);
 }
 
-static json_t *list_of(const int32_t *ids, int32_t count)
-{
-    json_t *list = json_array();
-    for (int32_t i = 0; i < count; i++) {
-        json_array_append_new(list, json_integer(ids[i]));
-    }
-    return list;
-}
-
 static json_t *describe_plan(const struct balance_cluster_response *plan)
 {
     json_t *moves = json_array();
@@ -54,9 +45,9 @@ static json_t *describe_plan(const struct balance_cluster_response *plan)
         json_array_append_new(
             moves,
             json_pack("{so si so so sI so so}", "topic", tool_json_view(move->topic), "partition",
-                      move->partition, "from", list_of(move->from, move->from_count), "to",
-                      list_of(move->to, move->to_count), "bytes", (json_int_t)move->bytes, "goal",
-                      tool_json_view(move->goal), "reason", tool_json_view(move->reason)));
+                      move->partition, "from", tool_json_ids(move->from, move->from_count), "to",
+                      tool_json_ids(move->to, move->to_count), "bytes", (json_int_t)move->bytes,
+                      "goal", tool_json_view(move->goal), "reason", tool_json_view(move->reason)));
     }
     return json_pack("{si sI si si so so}", "partitions", plan->move_count, "bytes",
                      (json_int_t)plan->bytes, "running", plan->running_count, "explicit",

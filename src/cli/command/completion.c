@@ -5,6 +5,7 @@
  */
 #include "help/completion.h"
 #include "cli/command/command_table.h"
+#include "cli/tool/command_line.h"
 #include "cli/tool/shared_options.h"
 
 #include <string.h>
@@ -16,17 +17,6 @@ struct position {
     size_t word_count;                     /* without options and their values */
     const struct tool_option *open_option; /* waits for its value */
 };
-
-static const struct tool_command *find_command(const char *group, const char *name)
-{
-    for (const struct tool_command *const *row = command_table; *row != NULL; row++) {
-        bool is_alias = (*row)->alias != NULL && strcmp((*row)->alias, name) == 0;
-        if (strcmp((*row)->group, group) == 0 && (is_alias || strcmp((*row)->name, name) == 0)) {
-            return *row;
-        }
-    }
-    return NULL;
-}
 
 static const struct tool_option *find_option(const struct tool_option *rows, const char *word)
 {
@@ -53,9 +43,10 @@ static void advance(struct position *position, const char *word)
         position->open_option = option != NULL && option->value != NULL ? option : NULL;
     } else if (position->word_count++ == 0) {
         position->group = word;
-        position->command = find_command(word, "");
-    } else if (position->word_count == 2 && find_command(position->group, word) != NULL) {
-        position->command = find_command(position->group, word);
+        position->command = command_line_find(command_table, word, "");
+    } else if (position->word_count == 2 &&
+               command_line_find(command_table, position->group, word) != NULL) {
+        position->command = command_line_find(command_table, position->group, word);
     }
 }
 

@@ -20,7 +20,6 @@
 #define SILENT_MS 60000 /* as in the alert FlotillaMirrorSilent */
 #define VERIFY_WAIT_MS 30000
 #define REST_WAIT_MS 120000
-#define BACKUP_PREFIX "backup:" /* of mirror.source while a restore runs */
 
 /* clang-format off */
 #define CHOICE_OPTIONS CHOICE_REGEX_OPTION, {"--exclude", 0, "TOPIC[,TOPIC...]", "leave these topics out"}
@@ -407,7 +406,7 @@ static int promote_by_force(struct admin_client *admin, const struct mirrors *mi
     struct topic_list topics = admin_new_topic_list(admin);
     for (int32_t i = 0; i < mirrors->topics.count; i++) {
         const char *origin = origin_of(admin, mirrors, mirrors->topics.items[i]);
-        if (is_named || strncmp(origin, BACKUP_PREFIX, strlen(BACKUP_PREFIX)) != 0) {
+        if (is_named || !text_begins_with(origin, TOPIC_RESTORE_PREFIX)) {
             topics.items[topics.count++] = mirrors->topics.items[i];
         }
     }

@@ -14,6 +14,7 @@
 #include "cluster/feature.h"
 
 #include <stdio.h>
+#include <sys/param.h>
 
 /* Short, because a broker responds at once or not at all. */
 #define STATUS_TIMEOUT_MS 5000
@@ -42,9 +43,7 @@ static void gather_one(const char *address, void *context)
 static struct gathering gather(const struct tool_options *options, const char *path)
 {
     struct gathering gathering = {*options, path, json_array(), json_array(), false};
-    if (gathering.options.timeout_ms > STATUS_TIMEOUT_MS) {
-        gathering.options.timeout_ms = STATUS_TIMEOUT_MS;
-    }
+    gathering.options.timeout_ms = MIN(options->timeout_ms, STATUS_TIMEOUT_MS);
     struct admin_http_error error;
     if (addresses_of_admin(options, &error) == NULL) {
         tool_fail("%s", error.text);

@@ -17,11 +17,6 @@
 
 /* ---- Topics and partitions ---- */
 
-static bool begins_with(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 int16_t mirror_replication_factor(struct mirror *mirror, const struct admin_topic *from)
 {
     if (mirror->replication_factor > 0) {
@@ -73,7 +68,7 @@ static bool grow(struct mirror *mirror, const struct mirror_topic *topic)
 
 static bool is_of_source(const struct mirror *mirror, const char *origin)
 {
-    return origin != NULL && begins_with(origin, mirror->source.cluster_id) &&
+    return origin != NULL && text_begins_with(origin, mirror->source.cluster_id) &&
            origin[strlen(mirror->source.cluster_id)] == '/';
 }
 

@@ -41,10 +41,10 @@ static void add_argument(struct reader *reader, const char *option, const char *
 
 /* ---- The command ---- */
 
-static const struct tool_command *find_command(const struct reader *reader, const char *group,
-                                               const char *name)
+const struct tool_command *command_line_find(const struct tool_command *const *commands,
+                                             const char *group, const char *name)
 {
-    for (const struct tool_command *const *at = reader->commands; *at != NULL; at++) {
+    for (const struct tool_command *const *at = commands; *at != NULL; at++) {
         const struct tool_command *command = *at;
         if (strcmp(command->group, group) == 0 &&
             (name == NULL || strcmp(command->name, name) == 0 ||
@@ -84,17 +84,18 @@ static bool take_word(struct reader *reader, const char *word)
             line->shared[SHARED_HELP] = "true";
             return true;
         }
-        if (find_command(reader, word, NULL) == NULL) {
+        if (command_line_find(reader->commands, word, NULL) == NULL) {
             return refuse_command(reader, word);
         }
         line->group = word;
-        line->command = find_command(reader, word, "");
+        line->command = command_line_find(reader->commands, word, "");
         return true;
     }
     /* A word such as cert is a command, and a group of further commands as well. */
     bool may_be_name = line->command == NULL ||
                        (*line->command->name == 0 && line->argument_count == 0 && *word != 0);
-    const struct tool_command *named = may_be_name ? find_command(reader, line->group, word) : NULL;
+    const struct tool_command *named =
+        may_be_name ? command_line_find(reader->commands, line->group, word) : NULL;
     if (named != NULL) {
         line->command = named;
         return true;

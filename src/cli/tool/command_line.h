@@ -27,4 +27,8 @@ bool command_line_read(struct command_line *line, const struct tool_command *con
                        int count, const char *const *words);
 void command_line_free(struct command_line *line);
 
+/* Returns the command with this name or alias, or NULL.  name NULL: the first of the group. */
+const struct tool_command *command_line_find(const struct tool_command *const *commands,
+                                             const char *group, const char *name);
+
 #endif
