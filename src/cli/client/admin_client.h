@@ -15,6 +15,7 @@
 #ifndef CLI_CLIENT_ADMIN_CLIENT_H
 #define CLI_CLIENT_ADMIN_CLIENT_H
 
+#include "base/array.h"
 #include "base/map.h"
 #include "cli/client/admin_apis.h"
 #include "cli/client/kafka_exchange.h"
@@ -35,6 +36,12 @@ struct admin_ids {
     int32_t *ids;
     int32_t count;
 };
+
+static inline bool admin_ids_have(struct admin_ids list, int32_t id)
+{
+    return list.count > 0 &&
+           array_has_id((const uint32_t *)list.ids, (size_t)list.count, (uint32_t)id);
+}
 
 struct admin_partition {
     const struct admin_topic *topic;

@@ -6,7 +6,6 @@
  * The moves go on when the command is interrupted.  The next run orders a plan from the present
  * state.
  */
-#include "base/array.h"
 #include "base/text.h"
 #include "cli/client/admin_client.h"
 #include "cli/client/cluster_view.h"
@@ -138,19 +137,13 @@ static int follow_moves(const struct addition *addition, struct balance_exchange
     return status == TOOL_DONE ? cluster_balance_judge(news) : status;
 }
 
-static bool has_id(const int32_t *ids, int32_t count, int32_t id)
-{
-    return count > 0 && array_has_id((const uint32_t *)ids, (size_t)count, (uint32_t)id);
-}
-
 /* Loads the metadata, and counts the broker's replicas.  Returns -1 after a message. */
 static int64_t count_replicas(const struct addition *addition)
 {
     struct admin_client *admin = addition->options->admin;
     int64_t count = admin_connect(admin) ? 0 : -1;
     for (int32_t i = 0; count >= 0 && i < admin->partition_count; i++) {
-        const struct admin_ids *replicas = &admin->partitions[i].replicas;
-        count += has_id(replicas->ids, replicas->count, addition->broker_id);
+        count += admin_ids_have(admin->partitions[i].replicas, addition->broker_id);
     }
     return count;
 }
@@ -162,8 +155,8 @@ static json_t *list_arrivals(const struct balance_cluster_response *plan, int32_
     json_t *topics = json_array();
     for (int32_t i = 0; i < plan->moves_count; i++) {
         const struct balance_cluster_response_move *move = &plan->moves[i];
-        if (has_id(move->to, move->to_count, broker_id) &&
-            !has_id(move->from, move->from_count, broker_id)) {
+        if (admin_ids_have((struct admin_ids){move->to, move->to_count}, broker_id) &&
+            !admin_ids_have((struct admin_ids){move->from, move->from_count}, broker_id)) {
             json_array_append_new(topics, tool_json_view(move->topic));
         }
     }

@@ -46,16 +46,6 @@ static int recommission(struct admin_client *admin, void *context)
 
 /* ---- Progress ---- */
 
-static bool has_replica_on(const struct admin_partition *partition, long long broker_id)
-{
-    for (int32_t i = 0; i < partition->replicas.count; i++) {
-        if (partition->replicas.ids[i] == broker_id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Only a leader can move a replica.  Returns true after naming a partition that has none. */
 static bool report_leaderless(struct admin_client *admin, long long broker_id)
 {
@@ -64,7 +54,7 @@ static bool report_leaderless(struct admin_client *admin, long long broker_id)
     }
     for (int32_t i = 0; i < admin->partition_count; i++) {
         const struct admin_partition *partition = &admin->partitions[i];
-        if (partition->leader < 0 && has_replica_on(partition, broker_id)) {
+        if (partition->leader < 0 && admin_ids_have(partition->replicas, (int32_t)broker_id)) {
             fprintf(stderr,
                     "broker %lld: waiting for partitions without a leader, such as %s-%d; start "
                     "their brokers, or delete the topics of which no copy is left\n",
