@@ -10,6 +10,7 @@
 #define _GNU_SOURCE
 #include "base/array.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "io/loop.h"
 #include "io/store_job.h"
 
@@ -88,11 +89,6 @@ struct names {
     size_t count;
 };
 
-static int compare_names(const void *one, const void *other)
-{
-    return strcmp(*(char *const *)one, *(char *const *)other);
-}
-
 /* Leaves out the names before first.  The caller calls free_names(), whatever the result. */
 static int read_names(int root, const char *folder, const char *first, struct names *names)
 {
@@ -118,7 +114,7 @@ static int read_names(int root, const char *folder, const char *first, struct na
         close(descriptor);
     }
     if (names->count > 1) {
-        qsort(names->texts, names->count, sizeof(char *), compare_names);
+        qsort(names->texts, names->count, sizeof(char *), text_compare_first);
     }
     return result;
 }

@@ -5,6 +5,7 @@
 #include "schema/json_exact.h"
 
 #include "base/memory.h"
+#include "base/text.h"
 #include "schema/format.h"
 
 #include <stdlib.h>
@@ -178,11 +179,6 @@ json_t *json_exact_parse(const char *text, size_t length, struct schema_error *e
 
 /* ---- Printing ---- */
 
-static int compare_keys(const void *left, const void *right)
-{
-    return strcmp(*(const char *const *)left, *(const char *const *)right);
-}
-
 static void print(struct schema_output *output, const json_t *value, enum json_exact_style style);
 
 static void print_object(struct schema_output *output, json_t *object, enum json_exact_style style)
@@ -193,7 +189,7 @@ static void print_object(struct schema_output *output, json_t *object, enum json
         keys[count++] = json_object_iter_key(at);
     }
     if (style != JSON_AS_WRITTEN) {
-        qsort(keys, count, sizeof *keys, compare_keys);
+        qsort(keys, count, sizeof *keys, text_compare_first);
     }
     schema_output_text(output, "{");
     for (size_t i = 0; i < count; i++) {

@@ -9,6 +9,7 @@
 
 #include "base/arena.h"
 #include "base/memory.h"
+#include "base/text.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -130,12 +131,6 @@ struct compiler {
     size_t base_bytes; /* of the URIs that resolve_uri() has searched */
 };
 
-/* Compares two structures that begin with a name. */
-static int compare_names(const void *left, const void *right)
-{
-    return strcmp(*(const char *const *)left, *(const char *const *)right);
-}
-
 const struct rule *node_rule(const struct node *node, enum rule_kind kind)
 {
     const struct rule *rule = node->rules;
@@ -147,9 +142,9 @@ const struct rule *node_rule(const struct node *node, enum rule_kind kind)
 
 const struct node *rule_child(const struct rule *rule, const char *name)
 {
-    const struct child *child =
-        rule != NULL ? bsearch(&name, rule->children, rule->count, sizeof *child, compare_names)
-                     : NULL;
+    const struct child *child = rule != NULL ? bsearch(&name, rule->children, rule->count,
+                                                       sizeof *child, text_compare_first)
+                                             : NULL;
     return child != NULL ? child->node : NULL;
 }
 
@@ -344,7 +339,7 @@ static bool compile_children(struct compiler *compiler, struct rule *rule, enum 
         at = json_object_iter_next(value, at);
     }
     if (rule->children != NULL && shape == NAMED_SCHEMAS) {
-        qsort(rule->children, rule->count, sizeof *rule->children, compare_names);
+        qsort(rule->children, rule->count, sizeof *rule->children, text_compare_first);
     }
     return rule->children != NULL;
 }
@@ -420,7 +415,7 @@ static bool add_rule(struct compiler *compiler, struct node *node, struct keywor
             strcmp(keyword.name, flag) == 0 || json_is_true(json_object_get(object, flag));
     }
     struct rule **place = &node->rules;
-    while (*place != NULL && compare_names(*place, rule) < 0) {
+    while (*place != NULL && text_compare_first(*place, rule) < 0) {
         place = &(*place)->next;
     }
     if (keyword.kind != RULE_NONE) {
@@ -439,7 +434,7 @@ static bool compile_keywords(struct compiler *compiler, struct node *node, json_
     for (void *at = json_object_iter(object); at != NULL; at = json_object_iter_next(object, at)) {
         const char *name = json_object_iter_key(at);
         const struct keyword *keyword = bsearch(&name, keywords, sizeof keywords / sizeof *keywords,
-                                                sizeof *keywords, compare_names);
+                                                sizeof *keywords, text_compare_first);
         if (keyword != NULL && (resource->drafts & ~keyword->lacking_drafts) != 0) {
             if (!add_rule(compiler, node, *keyword, object, json_object_iter_value(at), resource)) {
                 return false;

@@ -5,6 +5,7 @@
 #include "schema/json_text.h"
 
 #include "base/array.h"
+#include "base/text.h"
 #include "schema/format.h"
 
 #include <float.h>
@@ -140,11 +141,6 @@ void json_text_real(struct schema_output *output, double value, bool is_float)
     schema_output_text(output, text);
 }
 
-static int compare_keys(const void *left, const void *right)
-{
-    return strcmp(*(const char *const *)left, *(const char *const *)right);
-}
-
 const char **json_text_keys(const json_t *object, bool sorted)
 {
     const char **keys = memory_allocate((json_object_size(object) + 1) * sizeof *keys);
@@ -157,7 +153,7 @@ const char **json_text_keys(const json_t *object, bool sorted)
     }
     keys[count] = NULL;
     if (sorted) {
-        qsort(keys, count, sizeof *keys, compare_keys);
+        qsort(keys, count, sizeof *keys, text_compare_first);
     }
     return keys;
 }

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/text.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -86,30 +87,28 @@ static int compare_broker(const void *id, const void *broker)
     return (left > right) - (left < right);
 }
 
-/* Topics and groups begin with their names. */
-static int compare_names(const void *left, const void *right)
-{
-    return strcmp(*(const char *const *)left, *(const char *const *)right);
-}
-
 struct view_broker *view_broker(const struct cluster_view *view, uint32_t id)
 {
     return bsearch(&id, view->brokers, view->broker_count, sizeof *view->brokers, compare_broker);
 }
 
+/* Topics and groups begin with their names. */
 const struct view_topic *view_topic(const struct cluster_view *view, const char *name)
 {
-    return bsearch(&name, view->topics, view->topic_count, sizeof *view->topics, compare_names);
+    return bsearch(&name, view->topics, view->topic_count, sizeof *view->topics,
+                   text_compare_first);
 }
 
 const struct view_group *view_group(const struct cluster_view *view, const char *name)
 {
-    return bsearch(&name, view->groups, view->group_count, sizeof *view->groups, compare_names);
+    return bsearch(&name, view->groups, view->group_count, sizeof *view->groups,
+                   text_compare_first);
 }
 
 const struct view_group *view_queue(const struct cluster_view *view, const char *name)
 {
-    return bsearch(&name, view->queues, view->queue_count, sizeof *view->queues, compare_names);
+    return bsearch(&name, view->queues, view->queue_count, sizeof *view->queues,
+                   text_compare_first);
 }
 
 static struct view_replica *replica_on(const struct view_partition *partition, uint32_t broker_id)
@@ -308,7 +307,7 @@ static void separate_namesakes(struct cluster_view *view)
     for (size_t i = 0; i + 1 < view->group_count; i++) {
         struct view_group *group = &view->groups[i];
         size_t later_count = view->group_count - i - 1;
-        while (bsearch(group, group + 1, later_count, sizeof *group, compare_names) != NULL) {
+        while (bsearch(group, group + 1, later_count, sizeof *group, text_compare_first) != NULL) {
             size_t size = strlen(group->name) + sizeof "%";
             char *longer = view_allocate(view, size, 1);
             snprintf(longer, size, "%s%%", group->name);
@@ -321,7 +320,7 @@ static int compare_kinds(const void *left, const void *right)
 {
     int order = ((const struct view_group *)left)->reported->is_queue -
                 ((const struct view_group *)right)->reported->is_queue;
-    return order != 0 ? order : compare_names(left, right);
+    return order != 0 ? order : text_compare_first(left, right);
 }
 
 static void separate_queues(struct cluster_view *view)

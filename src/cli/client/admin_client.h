@@ -53,9 +53,9 @@ struct admin_partition {
 };
 
 struct admin_topic {
-    const char *name;
-    struct uuid id; /* zero without loads_topic_ids */
-    int16_t error;  /* of Metadata */
+    const char *name; /* first, for text_compare_first() */
+    struct uuid id;   /* zero without loads_topic_ids */
+    int16_t error;    /* of Metadata */
     bool is_internal;
     bool is_deleted; /* the last refresh has not listed it; only with skips_deleted */
     int32_t partition_count;

@@ -2,6 +2,7 @@
  *
  * admin_metadata.c -- the admin client's copy of the cluster's metadata; see admin_client.h.
  */
+#include "base/text.h"
 #include "cli/client/addresses.h"
 #include "cli/client/admin_client.h"
 #include "cli/tool/names.h"
@@ -94,12 +95,6 @@ static void take_brokers(struct admin_client *admin, struct metadata_response *r
     admin->broker_count = response->brokers_count;
 }
 
-static int compare_topics(const void *left, const void *right)
-{
-    return strcmp(((const struct admin_topic *)left)->name,
-                  ((const struct admin_topic *)right)->name);
-}
-
 static void take_topics(struct admin_client *admin, const struct metadata_response *response)
 {
     map_free(&admin->topics_by_name);
@@ -116,7 +111,7 @@ static void take_topics(struct admin_client *admin, const struct metadata_respon
                                                 .partition_count = listed->partitions_count};
         admin->partition_count += listed->partitions_count;
     }
-    qsort(admin->topics, (size_t)admin->topic_count, sizeof *admin->topics, compare_topics);
+    qsort(admin->topics, (size_t)admin->topic_count, sizeof *admin->topics, text_compare_first);
     struct admin_partition *next =
         admin_allocate(admin, (size_t)admin->partition_count, sizeof *next);
     admin->partitions = next;

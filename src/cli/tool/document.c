@@ -5,6 +5,7 @@
 #include "cli/tool/document.h"
 
 #include "base/memory.h"
+#include "base/text.h"
 #include "cli/tool/output.h"
 
 #include <stdlib.h>
@@ -88,11 +89,6 @@ json_t *document_sort_rows(const json_t *rows, double (*weigh)(const json_t *row
     return sorted;
 }
 
-static int compare_keys(const void *left, const void *right)
-{
-    return strcmp(*(const char *const *)left, *(const char *const *)right);
-}
-
 json_t *document_sort_values(json_t *object)
 {
     json_t *values = json_array();
@@ -101,7 +97,7 @@ json_t *document_sort_values(json_t *object)
     for (void *at = json_object_iter(object); at != NULL; at = json_object_iter_next(object, at)) {
         keys[count++] = json_object_iter_key(at);
     }
-    qsort(keys, count, sizeof *keys, compare_keys);
+    qsort(keys, count, sizeof *keys, text_compare_first);
     for (size_t i = 0; i < count; i++) {
         json_array_append(values, json_object_get(object, keys[i]));
     }
