@@ -15,6 +15,7 @@
 
 #include "consumer/classic/classic_private.h"
 #include "consumer/modern/modern.h"
+#include "wire/writer.h"
 
 #define MODERN_EPOCH_FIRST 1 /* of a group that never had a member */
 #define MODERN_DECODED_BYTES_MAX (256u << 20)
@@ -378,19 +379,63 @@ void modern_journal_note_all(struct consumer_group *group);
 void modern_journal_note_departure(struct modern_group *modern, const struct modern_member *member);
 void modern_journal_forget_departures(struct modern_group *modern);
 
-/* ---- modern_records.c, modern_restore.c: operations of kind.h ---- */
+/* ---- modern_records.c ---- */
 
+struct modern_encoder {
+    struct modern_group *modern;
+    struct wire_batch_writer *batch;
+    struct arena arena; /* without a limit; reset after each record */
+    struct wire_writer value;
+};
+
+/* The functions that write the records of one kind of group. */
+struct modern_writers {
+    void (*group)(struct modern_encoder *encoder);
+    void (*profile)(struct modern_encoder *encoder, const struct modern_member *member);
+    void (*target)(struct modern_encoder *encoder, const struct modern_member *member);
+    void (*current)(struct modern_encoder *encoder, const struct modern_member *member);
+};
+
+/* Operations of kind.h. */
 void modern_write_changes(struct consumer_group *group, struct wire_batch_writer *batch);
-/* Writes the tombstones of departed members, and forgets these members. */
-void modern_write_departures(struct modern_group *modern, struct wire_batch_writer *batch);
 bool modern_is_live(const struct consumer_group *group, const struct kept_record *kept);
+/* Writes the tombstones of departed members, the group's records, and those of changed members. */
+void modern_write_changes_with(struct modern_group *modern, const struct modern_writers *writers,
+                               struct wire_batch_writer *batch);
+struct wire_writer *modern_value_begin(struct modern_encoder *encoder);
+/* Adds the record with the encoded value, unless the log has the same.  name: NULL for a record of
+ * the whole group. */
+void modern_value_add(struct modern_encoder *encoder, int16_t type,
+                      const struct consumer_text *name);
+/* Other kinds store these two values too, under their own types. */
+void modern_write_target(struct modern_encoder *encoder, int16_t type,
+                         const struct modern_member *member);
+void modern_write_target_epoch(struct modern_encoder *encoder, int16_t type);
+
+/* ---- modern_restore.c ---- */
+
+struct modern_decoder {
+    struct modern_group *modern;
+    struct arena arena;
+    struct wire_cursor value;
+};
+
+/* An operation of kind.h. */
 bool modern_group_restore(struct consumer_group *group);
+/* Does as kept_record_open(), and returns the decoder's cursor. */
+struct wire_cursor *modern_value_open(struct modern_decoder *decoder, int16_t type,
+                                      struct wire_string name);
+/* Gives the group this epoch and hash, and the target's epoch from the record of target_type.
+ * Returns false and changes nothing when an epoch is invalid. */
+bool modern_restore_epochs(struct modern_decoder *decoder, int32_t epoch, int64_t metadata_hash,
+                           int16_t target_type);
+/* Calls restore with the name of each record of the type.  Returns false when any call does. */
+bool modern_restore_members(struct modern_decoder *decoder, int16_t type,
+                            bool (*restore)(struct modern_decoder *decoder, struct wire_string id));
+/* Share groups use this step too.  The target is the last step of a member. */
+void modern_restore_target(struct modern_member *member, const struct modern_target_record *target);
 /* The last step of a restore.  A group that is not whole gets a new epoch. */
 void modern_group_end_restore(struct consumer_group *group, bool is_whole);
-/* Share groups use these two steps too.  The target is the last step of a member. */
-void modern_encode_target(const struct modern_member *member, struct arena *arena,
-                          struct wire_writer *value);
-void modern_restore_target(struct modern_member *member, const struct modern_target_record *target);
 
 /* ---- modern_describe.c: operations of kind.h ---- */
 

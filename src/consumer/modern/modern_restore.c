@@ -16,16 +16,10 @@
 #include "wire/modern_target.h"
 #include "wire/modern_target_epoch.h"
 
-struct decoder {
-    struct modern_group *modern;
-    struct arena arena;
-    struct wire_cursor value;
-};
-
-static struct wire_cursor *open_value(struct decoder *decoder, enum modern_record_type type,
+struct wire_cursor *modern_value_open(struct modern_decoder *decoder, int16_t type,
                                       struct wire_string name)
 {
-    kept_record_open(decoder->modern->group, (int16_t)type, name, &decoder->arena, &decoder->value);
+    kept_record_open(decoder->modern->group, type, name, &decoder->arena, &decoder->value);
     return &decoder->value;
 }
 
@@ -109,19 +103,18 @@ void modern_restore_target(struct modern_member *member, const struct modern_tar
     member->unwritten_types = 0;
 }
 
-static bool restore_member(struct decoder *decoder, struct wire_string id)
+static bool restore_member(struct modern_decoder *decoder, struct wire_string id)
 {
     struct modern_group *modern = decoder->modern;
     struct modern_member_record profile;
     struct modern_target_record target;
     struct modern_current_record current;
-    arena_reset(&decoder->arena);
     if (!modern_member_record_decode(&profile, MODERN_RECORD_VERSION,
-                                     open_value(decoder, MODERN_RECORD_MEMBER, id)) ||
+                                     modern_value_open(decoder, MODERN_RECORD_MEMBER, id)) ||
         !modern_target_record_decode(&target, MODERN_RECORD_VERSION,
-                                     open_value(decoder, MODERN_RECORD_TARGET, id)) ||
+                                     modern_value_open(decoder, MODERN_RECORD_TARGET, id)) ||
         !modern_current_record_decode(&current, MODERN_RECORD_VERSION,
-                                      open_value(decoder, MODERN_RECORD_CURRENT, id)) ||
+                                      modern_value_open(decoder, MODERN_RECORD_CURRENT, id)) ||
         id.length == 0 || modern_member_static(modern, profile.instance_id) != NULL) {
         return false;
     }
@@ -134,13 +127,13 @@ static bool restore_member(struct decoder *decoder, struct wire_string id)
 
 /* ---- The group ---- */
 
-static bool restore_pattern(struct decoder *decoder, struct modern_pattern *pattern)
+static bool restore_pattern(struct modern_decoder *decoder, struct modern_pattern *pattern)
 {
     struct modern_pattern_record record;
     arena_reset(&decoder->arena);
-    if (!modern_pattern_record_decode(
-            &record, MODERN_RECORD_VERSION,
-            open_value(decoder, MODERN_RECORD_PATTERN, consumer_text_view(&pattern->text)))) {
+    if (!modern_pattern_record_decode(&record, MODERN_RECORD_VERSION,
+                                      modern_value_open(decoder, MODERN_RECORD_PATTERN,
+                                                        consumer_text_view(&pattern->text)))) {
         return false;
     }
     (void)modern_names_set(decoder->modern, &pattern->topics, record.topics, record.topics_count);
@@ -148,40 +141,53 @@ static bool restore_pattern(struct decoder *decoder, struct modern_pattern *patt
     return true;
 }
 
-static bool restore_epochs(struct decoder *decoder)
+bool modern_restore_epochs(struct modern_decoder *decoder, int32_t epoch, int64_t metadata_hash,
+                           int16_t target_type)
 {
-    const struct wire_string nameless = {NULL, 0};
     struct modern_group *modern = decoder->modern;
-    struct modern_epoch_record epoch;
     struct modern_target_epoch_record target;
-    if (!modern_epoch_record_decode(&epoch, MODERN_RECORD_VERSION,
-                                    open_value(decoder, MODERN_RECORD_EPOCH, nameless)) ||
-        !modern_target_epoch_record_decode(
+    if (!modern_target_epoch_record_decode(
             &target, MODERN_RECORD_VERSION,
-            open_value(decoder, MODERN_RECORD_TARGET_EPOCH, nameless)) ||
-        epoch.epoch < MODERN_EPOCH_FIRST || target.assignment_epoch < MODERN_EPOCH_FIRST ||
+            modern_value_open(decoder, target_type, wire_string_from(""))) ||
+        epoch < MODERN_EPOCH_FIRST || target.assignment_epoch < MODERN_EPOCH_FIRST ||
         target.assignment_timestamp < 0) {
         return false;
     }
-    modern->epoch = epoch.epoch;
-    modern->metadata_hash = (uint64_t)epoch.metadata_hash;
+    modern->epoch = epoch;
+    modern->metadata_hash = (uint64_t)metadata_hash;
     modern->target_epoch = target.assignment_epoch;
     modern->target_ms = target.assignment_timestamp;
     modern->group->state_since_ms = target.assignment_timestamp;
     return true;
 }
 
-static bool restore_members(struct decoder *decoder)
+bool modern_restore_members(struct modern_decoder *decoder, int16_t type,
+                            bool (*restore)(struct modern_decoder *decoder, struct wire_string id))
 {
     bool is_whole = true;
     size_t position = 0;
     const struct kept_record *kept;
     while ((kept = map_next(&decoder->modern->group->kept_records, &position)) != NULL) {
-        if (kept->type == MODERN_RECORD_MEMBER) {
-            is_whole &= restore_member(decoder, kept->name);
+        if (kept->type == type) {
+            arena_reset(&decoder->arena);
+            is_whole &= restore(decoder, kept->name);
         }
     }
-    position = 0;
+    return is_whole;
+}
+
+static bool restore_all(struct modern_decoder *decoder)
+{
+    struct modern_epoch_record epoch;
+    if (!modern_epoch_record_decode(
+            &epoch, MODERN_RECORD_VERSION,
+            modern_value_open(decoder, MODERN_RECORD_EPOCH, wire_string_from(""))) ||
+        !modern_restore_epochs(decoder, epoch.epoch, epoch.metadata_hash,
+                               MODERN_RECORD_TARGET_EPOCH)) {
+        return false;
+    }
+    bool is_whole = modern_restore_members(decoder, MODERN_RECORD_MEMBER, restore_member);
+    size_t position = 0;
     struct modern_pattern *pattern;
     while ((pattern = map_next(&decoder->modern->patterns, &position)) != NULL) {
         is_whole &= restore_pattern(decoder, pattern);
@@ -201,9 +207,9 @@ void modern_group_end_restore(struct consumer_group *group, bool is_whole)
 
 bool modern_group_restore(struct consumer_group *group)
 {
-    struct decoder decoder = {.modern = modern_group_new(group, &modern_kind)};
+    struct modern_decoder decoder = {.modern = modern_group_new(group, &modern_kind)};
     arena_init(&decoder.arena, MODERN_DECODED_BYTES_MAX);
-    bool is_whole = restore_epochs(&decoder) && restore_members(&decoder);
+    bool is_whole = restore_all(&decoder);
     arena_free(&decoder.arena);
     modern_group_end_restore(group, is_whole);
     return is_whole;

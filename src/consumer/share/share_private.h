@@ -13,7 +13,6 @@
 #include "consumer/modern/modern_private.h"
 #include "consumer/share/share.h"
 
-#define SHARE_RECORD_VERSION 0
 #define SHARE_OTHER_KIND "The group is not a share group."
 
 /* Kafka's numbers, with which the keys of records begin. */

@@ -6,7 +6,6 @@
  */
 #include "base/assert.h"
 #include "consumer/share/share_private.h"
-#include "wire/modern_target_epoch.h"
 #include "wire/share_group_current.h"
 #include "wire/share_group_epoch.h"
 #include "wire/share_group_member.h"
@@ -15,31 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const struct wire_string nameless;
-
-struct encoder {
-    const struct consumer_group *group;
-    struct wire_batch_writer *batch;
-    struct arena arena; /* without a limit */
-    struct wire_writer value;
-};
-
-static struct wire_writer *begin_value(struct encoder *encoder)
-{
-    wire_writer_init(&encoder->value, 128);
-    wire_write_int16(&encoder->value, SHARE_RECORD_VERSION);
-    return &encoder->value;
-}
-
-static void add(struct encoder *encoder, enum share_record_type type, struct wire_string name)
-{
-    kept_record_write(encoder->group, (int16_t)type, name, &encoder->value, encoder->batch);
-    arena_reset(&encoder->arena);
-}
-
 /* ---- Members ---- */
 
-static void encode_profile(struct encoder *encoder, const struct modern_member *member)
+static void write_profile(struct modern_encoder *encoder, const struct modern_member *member)
 {
     const struct share_group_member_record record = {
         .rack_id = consumer_text_view(&member->rack),
@@ -48,10 +25,16 @@ static void encode_profile(struct encoder *encoder, const struct modern_member *
         .subscribed_topic_names = modern_names_list(&member->topics, &encoder->arena),
         .subscribed_topic_names_count = member->topics.count,
     };
-    share_group_member_record_encode(&record, SHARE_RECORD_VERSION, begin_value(encoder));
+    share_group_member_record_encode(&record, MODERN_RECORD_VERSION, modern_value_begin(encoder));
+    modern_value_add(encoder, SHARE_RECORD_MEMBER, &member->id);
 }
 
-static void encode_current(struct encoder *encoder, const struct modern_member *member)
+static void write_target(struct modern_encoder *encoder, const struct modern_member *member)
+{
+    modern_write_target(encoder, SHARE_RECORD_TARGET, member);
+}
+
+static void write_current(struct modern_encoder *encoder, const struct modern_member *member)
 {
     struct modern_assignment listed;
     bool fits = modern_partitions_list(&member->assigned, &encoder->arena, &listed);
@@ -65,24 +48,8 @@ static void encode_current(struct encoder *encoder, const struct modern_member *
     }
     const struct share_group_current_record record = {
         member->epoch, member->previous_epoch, MODERN_MEMBER_STABLE, topics, listed.topic_count};
-    share_group_current_record_encode(&record, SHARE_RECORD_VERSION, begin_value(encoder));
-}
-
-static void write_member(struct encoder *encoder, const struct modern_member *member)
-{
-    struct wire_string id = consumer_text_view(&member->id);
-    if ((member->unwritten_types & 1u << MODERN_RECORD_MEMBER) != 0) {
-        encode_profile(encoder, member);
-        add(encoder, SHARE_RECORD_MEMBER, id);
-    }
-    if ((member->unwritten_types & 1u << MODERN_RECORD_TARGET) != 0) {
-        modern_encode_target(member, &encoder->arena, begin_value(encoder));
-        add(encoder, SHARE_RECORD_TARGET, id);
-    }
-    if ((member->unwritten_types & 1u << MODERN_RECORD_CURRENT) != 0) {
-        encode_current(encoder, member);
-        add(encoder, SHARE_RECORD_CURRENT, id);
-    }
+    share_group_current_record_encode(&record, MODERN_RECORD_VERSION, modern_value_begin(encoder));
+    modern_value_add(encoder, SHARE_RECORD_CURRENT, &member->id);
 }
 
 /* ---- Topics ---- */
@@ -117,10 +84,10 @@ static void list_partitions(struct arena *arena, const struct share_topic *topic
 }
 
 /* The same topics give the same bytes on every coordinator. */
-static void encode_topics(struct encoder *encoder)
+static void encode_topics(struct modern_encoder *encoder)
 {
     struct arena *arena = &encoder->arena;
-    const struct map *table = &encoder->group->share->topics;
+    const struct map *table = &encoder->modern->group->share->topics;
     const struct share_topic **topics =
         arena_allocate_array(arena, table->count, sizeof(struct share_topic *));
     size_t position = 0;
@@ -148,16 +115,17 @@ static void encode_topics(struct encoder *encoder)
         list_partitions(arena, topics[i], SHARE_PARTITION_READY, record.initialized_topics,
                         &record.initialized_topics_count);
     }
-    share_group_topics_record_encode(&record, SHARE_RECORD_VERSION, begin_value(encoder));
+    share_group_topics_record_encode(&record, MODERN_RECORD_VERSION, modern_value_begin(encoder));
 }
 
 bool share_topics_are_kept(const struct consumer_group *group)
 {
-    const struct kept_record *kept = kept_record_find(group, SHARE_RECORD_TOPICS, nameless);
+    const struct kept_record *kept =
+        kept_record_find(group, SHARE_RECORD_TOPICS, wire_string_from(""));
     if (kept == NULL || group->share->has_unwritten_topics) {
         return false;
     }
-    struct encoder encoder = {.group = group};
+    struct modern_encoder encoder = {.modern = group->modern};
     arena_init(&encoder.arena, SIZE_MAX);
     encode_topics(&encoder);
     bool is_same =
@@ -170,28 +138,23 @@ bool share_topics_are_kept(const struct consumer_group *group)
 
 /* ---- The group ---- */
 
+static void write_group(struct modern_encoder *encoder)
+{
+    const struct modern_group *modern = encoder->modern;
+    const struct share_group_epoch_record epoch = {modern->epoch, (int64_t)modern->metadata_hash};
+    share_group_epoch_record_encode(&epoch, MODERN_RECORD_VERSION, modern_value_begin(encoder));
+    modern_value_add(encoder, SHARE_RECORD_EPOCH, NULL);
+    modern_write_target_epoch(encoder, SHARE_RECORD_TARGET_EPOCH);
+    if (modern->group->share->has_unwritten_topics) {
+        modern->group->share->has_unwritten_topics = false;
+        encode_topics(encoder);
+        modern_value_add(encoder, SHARE_RECORD_TOPICS, NULL);
+    }
+}
+
 void share_write_changes(struct consumer_group *group, struct wire_batch_writer *batch)
 {
-    struct modern_group *modern = group->modern;
-    struct encoder encoder = {.group = group, .batch = batch};
-    arena_init(&encoder.arena, SIZE_MAX);
-    modern_write_departures(modern, batch);
-    const struct share_group_epoch_record epoch = {modern->epoch, (int64_t)modern->metadata_hash};
-    share_group_epoch_record_encode(&epoch, SHARE_RECORD_VERSION, begin_value(&encoder));
-    add(&encoder, SHARE_RECORD_EPOCH, nameless);
-    const struct modern_target_epoch_record target = {modern->target_epoch, modern->target_ms};
-    modern_target_epoch_record_encode(&target, SHARE_RECORD_VERSION, begin_value(&encoder));
-    add(&encoder, SHARE_RECORD_TARGET_EPOCH, nameless);
-    if (group->share->has_unwritten_topics) {
-        group->share->has_unwritten_topics = false;
-        encode_topics(&encoder);
-        add(&encoder, SHARE_RECORD_TOPICS, nameless);
-    }
-    struct list_node *node;
-    while ((node = list_take_first(&modern->unwritten)) != NULL) {
-        struct modern_member *member = container_of(node, struct modern_member, unwritten_node);
-        write_member(&encoder, member);
-        member->unwritten_types = 0;
-    }
-    arena_free(&encoder.arena);
+    static const struct modern_writers writers = {write_group, write_profile, write_target,
+                                                  write_current};
+    modern_write_changes_with(group->modern, &writers, batch);
 }

@@ -18,33 +18,18 @@
 
 static const struct wire_string nameless;
 
-struct decoder {
-    struct consumer_group *group;
-    struct arena arena;
-    struct wire_cursor value;
-    int32_t partitions_left;
-};
-
-static struct wire_cursor *open_value(struct decoder *decoder, enum share_record_type type,
-                                      struct wire_string name)
+static bool restore_member(struct modern_decoder *decoder, struct wire_string id)
 {
-    kept_record_open(decoder->group, (int16_t)type, name, &decoder->arena, &decoder->value);
-    return &decoder->value;
-}
-
-static bool restore_member(struct decoder *decoder, struct wire_string id)
-{
-    struct modern_group *modern = decoder->group->modern;
+    struct modern_group *modern = decoder->modern;
     struct share_group_member_record stored;
     struct modern_target_record target;
     struct share_group_current_record current;
-    arena_reset(&decoder->arena);
-    if (!share_group_member_record_decode(&stored, SHARE_RECORD_VERSION,
-                                          open_value(decoder, SHARE_RECORD_MEMBER, id)) ||
-        !modern_target_record_decode(&target, SHARE_RECORD_VERSION,
-                                     open_value(decoder, SHARE_RECORD_TARGET, id)) ||
-        !share_group_current_record_decode(&current, SHARE_RECORD_VERSION,
-                                           open_value(decoder, SHARE_RECORD_CURRENT, id)) ||
+    if (!share_group_member_record_decode(&stored, MODERN_RECORD_VERSION,
+                                          modern_value_open(decoder, SHARE_RECORD_MEMBER, id)) ||
+        !modern_target_record_decode(&target, MODERN_RECORD_VERSION,
+                                     modern_value_open(decoder, SHARE_RECORD_TARGET, id)) ||
+        !share_group_current_record_decode(&current, MODERN_RECORD_VERSION,
+                                           modern_value_open(decoder, SHARE_RECORD_CURRENT, id)) ||
         id.length == 0) {
         return false;
     }
@@ -59,7 +44,7 @@ static bool restore_member(struct decoder *decoder, struct wire_string id)
         .topics = stored.subscribed_topic_names,
         .topic_count = stored.subscribed_topic_names_count,
         .pattern = none,
-        .session_timeout_ms = modern_settings_of(decoder->group).session_timeout_ms,
+        .session_timeout_ms = modern_settings_of(modern->group).session_timeout_ms,
     };
     struct modern_member *member = modern_member_admit(modern, id, none);
     (void)modern_member_update(modern, member, &profile);
@@ -76,34 +61,21 @@ static bool restore_member(struct decoder *decoder, struct wire_string id)
     return true;
 }
 
-static bool restore_members(struct decoder *decoder)
-{
-    bool is_whole = true;
-    size_t position = 0;
-    const struct kept_record *kept;
-    while ((kept = map_next(&decoder->group->kept_records, &position)) != NULL) {
-        if (kept->type == SHARE_RECORD_MEMBER) {
-            is_whole &= restore_member(decoder, kept->name);
-        }
-    }
-    return is_whole;
-}
-
-static bool restore_partitions(struct decoder *decoder,
+static bool restore_partitions(struct consumer_group *group, int32_t *partitions_left,
                                const struct share_group_topics_record_topic_partitions *rows,
                                int32_t row_count, enum share_readiness readiness)
 {
     for (int32_t i = 0; i < row_count; i++) {
         int32_t count = 0;
         for (int32_t j = 0; j < rows[i].partitions_count; j++) {
-            if (rows[i].partitions[j] < 0 || rows[i].partitions[j] >= decoder->partitions_left) {
+            if (rows[i].partitions[j] < 0 || rows[i].partitions[j] >= *partitions_left) {
                 return false;
             }
             count = rows[i].partitions[j] >= count ? rows[i].partitions[j] + 1 : count;
         }
-        decoder->partitions_left -= count;
+        *partitions_left -= count;
         struct share_topic *topic =
-            share_topic_make(decoder->group, &rows[i].topic_id, rows[i].topic_name, count);
+            share_topic_make(group, &rows[i].topic_id, rows[i].topic_name, count);
         for (int32_t j = 0; j < rows[i].partitions_count; j++) {
             topic->partitions[rows[i].partitions[j]] = (uint8_t)readiness;
         }
@@ -111,33 +83,37 @@ static bool restore_partitions(struct decoder *decoder,
     return true;
 }
 
-static bool restore_topics(struct decoder *decoder)
+static bool restore_topics(struct modern_decoder *decoder)
 {
+    struct consumer_group *group = decoder->modern->group;
+    int32_t partitions_left = PARTITIONS_MAX;
     struct share_group_topics_record record;
-    if (!share_group_topics_record_decode(&record, SHARE_RECORD_VERSION,
-                                          open_value(decoder, SHARE_RECORD_TOPICS, nameless))) {
+    if (!share_group_topics_record_decode(
+            &record, MODERN_RECORD_VERSION,
+            modern_value_open(decoder, SHARE_RECORD_TOPICS, nameless))) {
         return false;
     }
     for (int32_t i = 0; i < record.deleting_topics_count; i++) {
         const struct share_group_topics_record_topic *row = &record.deleting_topics[i];
-        share_topic_make(decoder->group, &row->topic_id, row->topic_name, 0)->is_deleting = true;
+        share_topic_make(group, &row->topic_id, row->topic_name, 0)->is_deleting = true;
     }
-    return restore_partitions(decoder, record.initializing_topics, record.initializing_topics_count,
-                              SHARE_PARTITION_CLAIMED) &&
-           restore_partitions(decoder, record.initialized_topics, record.initialized_topics_count,
-                              SHARE_PARTITION_READY);
+    return restore_partitions(group, &partitions_left, record.initializing_topics,
+                              record.initializing_topics_count, SHARE_PARTITION_CLAIMED) &&
+           restore_partitions(group, &partitions_left, record.initialized_topics,
+                              record.initialized_topics_count, SHARE_PARTITION_READY);
 }
 
-static bool restore_epochs(struct decoder *decoder)
+static bool restore_epochs(struct modern_decoder *decoder)
 {
-    struct modern_group *modern = decoder->group->modern;
+    struct modern_group *modern = decoder->modern;
     struct share_group_epoch_record epoch;
     struct modern_target_epoch_record target;
-    if (!share_group_epoch_record_decode(&epoch, SHARE_RECORD_VERSION,
-                                         open_value(decoder, SHARE_RECORD_EPOCH, nameless)) ||
+    if (!share_group_epoch_record_decode(
+            &epoch, MODERN_RECORD_VERSION,
+            modern_value_open(decoder, SHARE_RECORD_EPOCH, nameless)) ||
         !modern_target_epoch_record_decode(
-            &target, SHARE_RECORD_VERSION,
-            open_value(decoder, SHARE_RECORD_TARGET_EPOCH, nameless)) ||
+            &target, MODERN_RECORD_VERSION,
+            modern_value_open(decoder, SHARE_RECORD_TARGET_EPOCH, nameless)) ||
         epoch.epoch < MODERN_EPOCH_FIRST || target.assignment_epoch < MODERN_EPOCH_FIRST) {
         return false;
     }
@@ -153,11 +129,11 @@ bool share_group_restore(struct consumer_group *group)
     if (group->table->share_host.start_task == NULL) {
         return true;
     }
-    (void)share_group_new(group);
-    struct decoder decoder = {.group = group, .partitions_left = PARTITIONS_MAX};
+    struct modern_decoder decoder = {.modern = share_group_new(group)};
     arena_init(&decoder.arena, MODERN_DECODED_BYTES_MAX);
     bool is_whole = restore_topics(&decoder);
-    is_whole &= restore_epochs(&decoder) && restore_members(&decoder);
+    is_whole &= restore_epochs(&decoder) &&
+                modern_restore_members(&decoder, SHARE_RECORD_MEMBER, restore_member);
     arena_free(&decoder.arena);
     modern_group_end_restore(group, is_whole);
     group->share->has_work = true;

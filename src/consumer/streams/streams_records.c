@@ -6,7 +6,6 @@
  * Locality: the shard of the partition.
  */
 #include "consumer/streams/streams_private.h"
-#include "wire/modern_target_epoch.h"
 #include "wire/streams_current.h"
 #include "wire/streams_epoch.h"
 #include "wire/streams_member.h"
@@ -14,36 +13,12 @@
 
 #include <stdio.h>
 
-struct encoder {
-    const struct modern_group *modern;
-    const struct streams_topology *topology;
-    struct wire_batch_writer *batch;
-    struct streams_output output; /* without a limit */
-    struct wire_writer value;
-};
-
-static struct wire_writer *begin_value(struct encoder *encoder)
-{
-    wire_writer_init(&encoder->value, 128);
-    wire_write_int16(&encoder->value, MODERN_RECORD_VERSION);
-    return &encoder->value;
-}
-
-/* member: NULL for a record of the whole group. */
-static void add(struct encoder *encoder, enum streams_record_type type,
-                const struct modern_member *member)
-{
-    kept_record_write(encoder->modern->group, (int16_t)type,
-                      member != NULL ? consumer_text_view(&member->id) : wire_string_from(""),
-                      &encoder->value, encoder->batch);
-    arena_reset(encoder->output.arena);
-}
-
 /* ---- Members ---- */
 
-static void write_profile(struct encoder *encoder, const struct modern_member *member)
+static void write_profile(struct modern_encoder *encoder, const struct modern_member *member)
 {
     const struct streams_member *own = member->streams;
+    struct streams_output output = {.arena = &encoder->arena};
     struct streams_member_record record = {
         .instance_id = consumer_text_view(&member->instance_id),
         .rack_id = consumer_text_view(&member->rack),
@@ -55,40 +30,40 @@ static void write_profile(struct encoder *encoder, const struct modern_member *m
         .user_endpoint = {consumer_text_view(&own->host), own->port},
         .user_endpoint_present = own->host.length >= 0,
     };
-    STREAMS_OUTPUT_ARRAY(&encoder->output, record.client_tags, own->tag_count);
+    STREAMS_OUTPUT_ARRAY(&output, record.client_tags, own->tag_count);
     for (size_t i = 0; i < (size_t)own->tag_count; i++) {
         record.client_tags[i].key = consumer_text_view(&own->tags[2 * i]);
         record.client_tags[i].value = consumer_text_view(&own->tags[2 * i + 1]);
     }
-    streams_member_record_encode(&record, MODERN_RECORD_VERSION, begin_value(encoder));
-    add(encoder, STREAMS_RECORD_MEMBER, member);
+    streams_member_record_encode(&record, MODERN_RECORD_VERSION, modern_value_begin(encoder));
+    modern_value_add(encoder, STREAMS_RECORD_MEMBER, &member->id);
 }
 
-static void write_target(struct encoder *encoder, const struct modern_member *member)
+static void write_target(struct modern_encoder *encoder, const struct modern_member *member)
 {
+    const struct streams_topology *topology = encoder->modern->streams->topology;
+    struct streams_output output = {.arena = &encoder->arena};
     struct streams_target_record record = {0};
-    STREAMS_OUTPUT_TASKS(&encoder->output, record.active_tasks, encoder->topology, &member->target,
-                         STREAMS_ACTIVE);
-    STREAMS_OUTPUT_TASKS(&encoder->output, record.standby_tasks, encoder->topology, &member->target,
-                         STREAMS_STANDBY);
-    streams_target_record_encode(&record, MODERN_RECORD_VERSION, begin_value(encoder));
-    add(encoder, STREAMS_RECORD_TARGET, member);
+    STREAMS_OUTPUT_TASKS(&output, record.active_tasks, topology, &member->target, STREAMS_ACTIVE);
+    STREAMS_OUTPUT_TASKS(&output, record.standby_tasks, topology, &member->target, STREAMS_STANDBY);
+    streams_target_record_encode(&record, MODERN_RECORD_VERSION, modern_value_begin(encoder));
+    modern_value_add(encoder, STREAMS_RECORD_TARGET, &member->id);
 }
 
 /* Only active tasks have epochs.  They stand first in a set. */
-static struct streams_current_record_task_ids *list_held(struct encoder *encoder,
+static struct streams_current_record_task_ids *list_held(struct modern_encoder *encoder,
                                                          const struct modern_partitions *set,
                                                          enum streams_role role, int32_t *count)
 {
+    struct streams_output output = {.arena = &encoder->arena};
     struct streams_current_record_task_ids *held;
     int32_t held_count;
-    STREAMS_OUTPUT_TASKS(&encoder->output, held, encoder->topology, set, role);
+    STREAMS_OUTPUT_TASKS(&output, held, encoder->modern->streams->topology, set, role);
     const struct modern_partition *next = set->items;
     for (int32_t i = 0; i < held_count; i++) {
         held[i].assignment_epochs_count = -1;
         if (role == STREAMS_ACTIVE) {
-            STREAMS_OUTPUT_ARRAY(&encoder->output, held[i].assignment_epochs,
-                                 held[i].partitions_count);
+            STREAMS_OUTPUT_ARRAY(&output, held[i].assignment_epochs, held[i].partitions_count);
         }
         for (int32_t j = 0; j < held[i].assignment_epochs_count; j++) {
             held[i].assignment_epochs[j] = next++->epoch;
@@ -98,7 +73,7 @@ static struct streams_current_record_task_ids *list_held(struct encoder *encoder
     return held;
 }
 
-static void write_current(struct encoder *encoder, const struct modern_member *member)
+static void write_current(struct modern_encoder *encoder, const struct modern_member *member)
 {
     struct streams_current_record record = {.member_epoch = member->epoch,
                                             .previous_member_epoch = member->previous_epoch,
@@ -112,60 +87,35 @@ static void write_current(struct encoder *encoder, const struct modern_member *m
     record.standby_tasks_pending_revocation =
         list_held(encoder, &member->revoking, STREAMS_STANDBY,
                   &record.standby_tasks_pending_revocation_count);
-    streams_current_record_encode(&record, MODERN_RECORD_VERSION, begin_value(encoder));
-    add(encoder, STREAMS_RECORD_CURRENT, member);
-}
-
-static void write_member(struct encoder *encoder, const struct modern_member *member)
-{
-    if ((member->unwritten_types & 1u << MODERN_RECORD_MEMBER) != 0) {
-        write_profile(encoder, member);
-    }
-    if ((member->unwritten_types & 1u << MODERN_RECORD_TARGET) != 0) {
-        write_target(encoder, member);
-    }
-    if ((member->unwritten_types & 1u << MODERN_RECORD_CURRENT) != 0) {
-        write_current(encoder, member);
-    }
+    streams_current_record_encode(&record, MODERN_RECORD_VERSION, modern_value_begin(encoder));
+    modern_value_add(encoder, STREAMS_RECORD_CURRENT, &member->id);
 }
 
 /* ---- The group ---- */
 
-static void write_epochs(struct encoder *encoder)
+static void write_group(struct modern_encoder *encoder)
 {
     const struct modern_group *modern = encoder->modern;
+    if (modern->group->journal.has_removals) { /* after a new topology, and after a failed write */
+        const struct consumer_text *topology = &modern->streams->topology->value;
+        wire_writer_init(&encoder->value, (size_t)topology->length);
+        wire_write_raw(&encoder->value, topology->data, (size_t)topology->length);
+        modern_value_add(encoder, STREAMS_RECORD_TOPOLOGY, NULL);
+    }
     char count[16];
     snprintf(count, sizeof count, "%d", modern->streams->standby_count);
     struct streams_epoch_record_last_assignment_config config = {
         wire_string_from(STREAMS_STANDBY_CONFIG), wire_string_from(count)};
     const struct streams_epoch_record epoch = {modern->epoch, (int64_t)modern->metadata_hash,
                                                modern->streams->validated_epoch, &config, 1};
-    streams_epoch_record_encode(&epoch, MODERN_RECORD_VERSION, begin_value(encoder));
-    add(encoder, STREAMS_RECORD_EPOCH, NULL);
-    const struct modern_target_epoch_record target = {modern->target_epoch, modern->target_ms};
-    modern_target_epoch_record_encode(&target, MODERN_RECORD_VERSION, begin_value(encoder));
-    add(encoder, STREAMS_RECORD_TARGET_EPOCH, NULL);
+    streams_epoch_record_encode(&epoch, MODERN_RECORD_VERSION, modern_value_begin(encoder));
+    modern_value_add(encoder, STREAMS_RECORD_EPOCH, NULL);
+    modern_write_target_epoch(encoder, STREAMS_RECORD_TARGET_EPOCH);
 }
 
 void streams_write_changes(struct consumer_group *group, struct wire_batch_writer *batch)
 {
-    struct modern_group *modern = group->modern;
-    const struct streams_topology *topology = modern->streams->topology;
-    struct arena arena;
-    arena_init(&arena, SIZE_MAX);
-    struct encoder encoder = {modern, topology, batch, .output.arena = &arena};
-    modern_write_departures(modern, batch);
-    if (group->journal.has_removals) { /* after a new topology, and after a failed write */
-        wire_writer_init(&encoder.value, (size_t)topology->value.length);
-        wire_write_raw(&encoder.value, topology->value.data, (size_t)topology->value.length);
-        add(&encoder, STREAMS_RECORD_TOPOLOGY, NULL);
-    }
-    write_epochs(&encoder);
-    struct list_node *node;
-    while ((node = list_take_first(&modern->unwritten)) != NULL) {
-        struct modern_member *member = container_of(node, struct modern_member, unwritten_node);
-        write_member(&encoder, member);
-        member->unwritten_types = 0;
-    }
-    arena_free(&arena);
+    static const struct modern_writers writers = {write_group, write_profile, write_target,
+                                                  write_current};
+    modern_write_changes_with(group->modern, &writers, batch);
 }

@@ -9,7 +9,6 @@
  */
 #include "base/memory.h"
 #include "consumer/streams/streams_private.h"
-#include "wire/modern_target_epoch.h"
 #include "wire/streams_current.h"
 #include "wire/streams_epoch.h"
 #include "wire/streams_member.h"
@@ -17,19 +16,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-
-struct decoder {
-    struct modern_group *modern;
-    struct arena arena;
-    struct wire_cursor value;
-};
-
-static struct wire_cursor *open_value(struct decoder *decoder, enum streams_record_type type,
-                                      struct wire_string name)
-{
-    kept_record_open(decoder->modern->group, (int16_t)type, name, &decoder->arena, &decoder->value);
-    return &decoder->value;
-}
 
 /* ---- Members ---- */
 
@@ -119,19 +105,18 @@ static void read_target(const struct modern_group *modern, struct modern_member 
     modern_partitions_sort(&member->target);
 }
 
-static bool restore_member(struct decoder *decoder, struct wire_string id)
+static bool restore_member(struct modern_decoder *decoder, struct wire_string id)
 {
     struct modern_group *modern = decoder->modern;
     struct streams_member_record profile;
     struct streams_target_record target;
     struct streams_current_record current;
-    arena_reset(&decoder->arena);
     if (!streams_member_record_decode(&profile, MODERN_RECORD_VERSION,
-                                      open_value(decoder, STREAMS_RECORD_MEMBER, id)) ||
+                                      modern_value_open(decoder, STREAMS_RECORD_MEMBER, id)) ||
         !streams_target_record_decode(&target, MODERN_RECORD_VERSION,
-                                      open_value(decoder, STREAMS_RECORD_TARGET, id)) ||
+                                      modern_value_open(decoder, STREAMS_RECORD_TARGET, id)) ||
         !streams_current_record_decode(&current, MODERN_RECORD_VERSION,
-                                       open_value(decoder, STREAMS_RECORD_CURRENT, id)) ||
+                                       modern_value_open(decoder, STREAMS_RECORD_CURRENT, id)) ||
         id.length == 0 || modern_member_static(modern, profile.instance_id) != NULL) {
         return false;
     }
@@ -159,42 +144,19 @@ static int32_t read_standby_count(const struct streams_epoch_record *record)
     return (int32_t)strtol(text, NULL, 10);
 }
 
-static bool restore_epochs(struct decoder *decoder)
+static bool restore_epochs(struct modern_decoder *decoder)
 {
-    const struct wire_string nameless = {NULL, 0};
-    struct modern_group *modern = decoder->modern;
     struct streams_epoch_record epoch;
-    struct modern_target_epoch_record target;
-    if (!streams_epoch_record_decode(&epoch, MODERN_RECORD_VERSION,
-                                     open_value(decoder, STREAMS_RECORD_EPOCH, nameless)) ||
-        !modern_target_epoch_record_decode(
-            &target, MODERN_RECORD_VERSION,
-            open_value(decoder, STREAMS_RECORD_TARGET_EPOCH, nameless)) ||
-        epoch.epoch < MODERN_EPOCH_FIRST || target.assignment_epoch < MODERN_EPOCH_FIRST ||
-        target.assignment_timestamp < 0) {
+    if (!streams_epoch_record_decode(
+            &epoch, MODERN_RECORD_VERSION,
+            modern_value_open(decoder, STREAMS_RECORD_EPOCH, wire_string_from(""))) ||
+        !modern_restore_epochs(decoder, epoch.epoch, epoch.metadata_hash,
+                               STREAMS_RECORD_TARGET_EPOCH)) {
         return false;
     }
-    modern->epoch = epoch.epoch;
-    modern->metadata_hash = (uint64_t)epoch.metadata_hash;
-    modern->streams->validated_epoch = epoch.validated_topology_epoch;
-    modern->streams->standby_count = read_standby_count(&epoch);
-    modern->target_epoch = target.assignment_epoch;
-    modern->target_ms = target.assignment_timestamp;
-    modern->group->state_since_ms = target.assignment_timestamp;
+    decoder->modern->streams->validated_epoch = epoch.validated_topology_epoch;
+    decoder->modern->streams->standby_count = read_standby_count(&epoch);
     return true;
-}
-
-static bool restore_members(struct decoder *decoder)
-{
-    bool is_whole = true;
-    size_t position = 0;
-    const struct kept_record *kept;
-    while ((kept = map_next(&decoder->modern->group->kept_records, &position)) != NULL) {
-        if (kept->type == STREAMS_RECORD_MEMBER) {
-            is_whole &= restore_member(decoder, kept->name);
-        }
-    }
-    return is_whole;
 }
 
 bool streams_restore(struct consumer_group *group)
@@ -205,11 +167,12 @@ bool streams_restore(struct consumer_group *group)
     const char *flaw = NULL;
     struct streams_topology *topology =
         kept != NULL ? streams_topology_from_record(kept->value, &flaw) : NULL;
-    struct decoder decoder = {.modern = modern_group_new(group, &streams_kind)};
+    struct modern_decoder decoder = {.modern = modern_group_new(group, &streams_kind)};
     streams_set_topology(
         decoder.modern, topology != NULL ? topology : streams_topology_from_request(&empty, &flaw));
     arena_init(&decoder.arena, MODERN_DECODED_BYTES_MAX);
-    bool is_whole = restore_epochs(&decoder) && topology != NULL && restore_members(&decoder);
+    bool is_whole = restore_epochs(&decoder) && topology != NULL &&
+                    modern_restore_members(&decoder, STREAMS_RECORD_MEMBER, restore_member);
     arena_free(&decoder.arena);
     modern_group_end_restore(group, is_whole);
     return is_whole;
