@@ -37,9 +37,10 @@ static bool has_owned_since(const struct modern_group *modern, const struct mode
     return true;
 }
 
-enum wire_error modern_commit_check(const struct modern_group *modern,
+enum wire_error modern_commit_check(struct consumer_group *group,
                                     const struct consumer_commit *commit)
 {
+    const struct modern_group *modern = group->modern;
     const struct modern_member *member = modern_member_find(modern, commit->member_id);
     if (member == NULL) {
         return WIRE_ERROR_UNKNOWN_MEMBER_ID;

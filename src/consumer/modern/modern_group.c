@@ -76,12 +76,6 @@ void modern_group_free(struct consumer_group *group)
 
 /* ---- The kind ---- */
 
-static enum wire_error check_commit(struct consumer_group *group,
-                                    const struct consumer_commit *commit)
-{
-    return modern_commit_check(group->modern, commit);
-}
-
 static bool subscribes(const struct consumer_group *group, struct wire_string topic)
 {
     return map_get_bytes(&group->modern->names, topic.data, (size_t)topic.length) != NULL;
@@ -108,7 +102,7 @@ const struct group_kind modern_kind = {
     .restore = modern_group_restore,
     .destroy = modern_group_free,
     .check_deadlines = modern_check_deadlines,
-    .check_commit = check_commit,
+    .check_commit = modern_commit_check,
     .subscribes = subscribes,
     .classic_requests = &migration_requests,
     .downgrade_empty = migration_downgrade_empty,

@@ -29,8 +29,7 @@ struct beat {
     uint32_t match_capacity;
 };
 
-/* Returns false. */
-static bool refuse(struct modern_heartbeat *request, enum wire_error error, const char *message)
+bool modern_refuse(struct modern_heartbeat *request, enum wire_error error, const char *message)
 {
     request->error = error;
     request->error_message = message;
@@ -50,7 +49,7 @@ void modern_heartbeat_respond(void *context, enum wire_error write_error)
 {
     struct modern_heartbeat *request = context;
     if (write_error != WIRE_ERROR_NONE) {
-        (void)refuse(request, write_error, NULL);
+        (void)modern_refuse(request, write_error, NULL);
     }
     if (request->error != WIRE_ERROR_NONE) {
         request->response_member_id = wire_string_from(NULL);
@@ -110,17 +109,17 @@ static bool check_request(const struct consumer_table *table, struct modern_hear
     const char *flaw = find_flaw(request);
     enum assignor assignor;
     if (flaw != NULL) {
-        return refuse(request, WIRE_ERROR_INVALID_REQUEST, flaw);
+        return modern_refuse(request, WIRE_ERROR_INVALID_REQUEST, flaw);
     }
     if (request->assignor.length >= 0 && !assignor_find(request->assignor, &assignor)) {
-        return refuse(request, WIRE_ERROR_UNSUPPORTED_ASSIGNOR,
-                      "The broker has no such assignor. Choose uniform or range.");
+        return modern_refuse(request, WIRE_ERROR_UNSUPPORTED_ASSIGNOR,
+                             "The broker has no such assignor. Choose uniform or range.");
     }
     if (!table->leads) {
-        return refuse(request, WIRE_ERROR_NOT_COORDINATOR, NULL);
+        return modern_refuse(request, WIRE_ERROR_NOT_COORDINATOR, NULL);
     }
     if (modern_metadata_version(table) == 0) {
-        return refuse(request, WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS, NULL);
+        return modern_refuse(request, WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS, NULL);
     }
     return true;
 }
@@ -133,16 +132,17 @@ static bool find_group(struct consumer_table *table, struct beat *beat)
     struct consumer_group *group = consumer_group_find(table, request->group_id);
     beat->group = group;
     if (group != NULL && group->state == CONSUMER_GROUP_DEAD) {
-        return refuse(request, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE, NULL);
+        return modern_refuse(request, WIRE_ERROR_COORDINATOR_NOT_AVAILABLE, NULL);
     }
     const struct group_kind *kind = beat->variant != NULL ? beat->variant->kind : &modern_kind;
     if (group != NULL && group->kind != kind && !consumer_group_is_classic(group)) {
-        return refuse(request, WIRE_ERROR_GROUP_ID_NOT_FOUND,
-                      kind == &modern_kind ? MODERN_OTHER_KIND : "The group has another type.");
+        return modern_refuse(request, WIRE_ERROR_GROUP_ID_NOT_FOUND,
+                             kind == &modern_kind ? MODERN_OTHER_KIND
+                                                  : "The group has another type.");
     }
     if (request->member_epoch != MODERN_EPOCH_JOIN && (group == NULL || group->modern == NULL)) {
-        return refuse(request, WIRE_ERROR_GROUP_ID_NOT_FOUND,
-                      "No group of this protocol has this id.");
+        return modern_refuse(request, WIRE_ERROR_GROUP_ID_NOT_FOUND,
+                             "No group of this protocol has this id.");
     }
     if (group == NULL) {
         beat->group = consumer_group_make(table, request->group_id);
@@ -156,10 +156,10 @@ static bool find_member(struct beat *beat)
     struct modern_heartbeat *request = beat->request;
     enum wire_error error = modern_member_check(beat->group->modern, request->member_id,
                                                 request->instance_id, &beat->member);
-    return error == WIRE_ERROR_NONE ||
-           refuse(request, error,
-                  error == WIRE_ERROR_UNKNOWN_MEMBER_ID ? "The group has no such member."
-                                                        : "Another member has this instance id.");
+    return error == WIRE_ERROR_NONE || modern_refuse(request, error,
+                                                     error == WIRE_ERROR_UNKNOWN_MEMBER_ID
+                                                         ? "The group has no such member."
+                                                         : "Another member has this instance id.");
 }
 
 static bool find_predecessor(struct beat *beat)
@@ -170,9 +170,10 @@ static bool find_predecessor(struct beat *beat)
     /* A classic static member never says that it leaves. */
     if (error == WIRE_ERROR_FENCED_INSTANCE_ID && beat->member->epoch != MODERN_EPOCH_AWAY &&
         !modern_member_is_classic(beat->member)) {
-        return refuse(request, WIRE_ERROR_UNRELEASED_INSTANCE_ID,
-                      "A member with this instance id is still in the group. Stop it, or wait for "
-                      "the end of its session.");
+        return modern_refuse(
+            request, WIRE_ERROR_UNRELEASED_INSTANCE_ID,
+            "A member with this instance id is still in the group. Stop it, or wait for "
+            "the end of its session.");
     }
     return true;
 }
@@ -192,8 +193,8 @@ static bool check_epoch(struct beat *beat)
         has_lost_response = modern_member_holds(member, &beat->owned.items[i]) != NULL;
     }
     return has_lost_response ||
-           refuse(request, WIRE_ERROR_FENCED_MEMBER_EPOCH,
-                  "The member has another epoch. Revoke all partitions and join again.");
+           modern_refuse(request, WIRE_ERROR_FENCED_MEMBER_EPOCH,
+                         "The member has another epoch. Revoke all partitions and join again.");
 }
 
 /* ---- The pattern ---- */
@@ -226,7 +227,8 @@ static bool match_if_due(struct beat *beat, struct wire_string text)
     }
     beat->has_matched = true;
     const char *flaw = beat->request->match_topics(beat->request, text, collect, beat);
-    return flaw == NULL || refuse(beat->request, WIRE_ERROR_INVALID_REGULAR_EXPRESSION, flaw);
+    return flaw == NULL ||
+           modern_refuse(beat->request, WIRE_ERROR_INVALID_REGULAR_EXPRESSION, flaw);
 }
 
 /* Returns by how many bytes the matches make the group grow. */
@@ -251,8 +253,9 @@ static bool check_match_count(const struct beat *beat)
     size_t after = (others + 1) * (beat->has_matched ? beat->match_count : topics);
     return after <= before ||
            modern_match_count(modern) - before + after <= modern_bytes_max(beat->group->table) ||
-           refuse(beat->request, WIRE_ERROR_GROUP_MAX_SIZE_REACHED,
-                  "The patterns match too many topics for so many members. Split the group.");
+           modern_refuse(
+               beat->request, WIRE_ERROR_GROUP_MAX_SIZE_REACHED,
+               "The patterns match too many topics for so many members. Split the group.");
 }
 
 static void keep_matches(const struct beat *beat, struct modern_pattern *pattern)
@@ -320,7 +323,7 @@ static bool check_profile(struct beat *beat)
                                           : growth_by_matches(beat);
     const char *lack =
         modern_group_lacks_room(beat->group->modern, beat->member, &beat->profile, growth);
-    return lack == NULL || refuse(beat->request, WIRE_ERROR_GROUP_MAX_SIZE_REACHED, lack);
+    return lack == NULL || modern_refuse(beat->request, WIRE_ERROR_GROUP_MAX_SIZE_REACHED, lack);
 }
 
 static bool fill_assignment(const struct beat *beat, bool has_changed, bool sends_assignment)
@@ -348,7 +351,8 @@ static void fill_response(const struct beat *beat, bool has_changed, bool sends_
     if ((request->member_id.length <= 0 &&
          !consumer_string_export(request->arena, beat->profile.id, &request->response_member_id)) ||
         !fill_assignment(beat, has_changed, sends_assignment)) {
-        (void)refuse(request, WIRE_ERROR_UNKNOWN_SERVER_ERROR, "The assignment is too large.");
+        (void)modern_refuse(request, WIRE_ERROR_UNKNOWN_SERVER_ERROR,
+                            "The assignment is too large.");
     }
 }
 
@@ -384,10 +388,12 @@ static bool upgrade(const struct beat *beat)
 {
     if (beat->group->member_count >= beat->settings.members_max &&
         consumer_member_static(beat->group, beat->request->instance_id) == NULL) {
-        return refuse(beat->request, WIRE_ERROR_GROUP_MAX_SIZE_REACHED, MODERN_GROUP_IS_FULL);
+        return modern_refuse(beat->request, WIRE_ERROR_GROUP_MAX_SIZE_REACHED,
+                             MODERN_GROUP_IS_FULL);
     }
     const char *obstacle = migration_upgrade(beat->group);
-    return obstacle == NULL || refuse(beat->request, WIRE_ERROR_GROUP_ID_NOT_FOUND, obstacle);
+    return obstacle == NULL ||
+           modern_refuse(beat->request, WIRE_ERROR_GROUP_ID_NOT_FOUND, obstacle);
 }
 
 static bool prepare(struct beat *beat)

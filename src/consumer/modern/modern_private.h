@@ -319,6 +319,8 @@ void modern_heartbeat_as(struct consumer_table *table, struct modern_heartbeat *
 void modern_heartbeat_begin(struct modern_heartbeat *heartbeat);
 /* Takes a struct modern_heartbeat, and the outcome of the write that it has waited for. */
 void modern_heartbeat_respond(void *context, enum wire_error write_error);
+/* Sets the error of the heartbeat.  Returns false. */
+bool modern_refuse(struct modern_heartbeat *request, enum wire_error error, const char *message);
 /* A null string is not blank. */
 bool modern_is_blank(struct wire_string text);
 
@@ -365,7 +367,7 @@ bool modern_member_is_blocked(const struct modern_group *modern,
 
 /* ---- modern_fencing.c ---- */
 
-enum wire_error modern_commit_check(const struct modern_group *modern,
+enum wire_error modern_commit_check(struct consumer_group *group,
                                     const struct consumer_commit *commit);
 
 /* ---- modern_journal.c ---- */

@@ -10,14 +10,6 @@
 
 #define MEMBER_ID_BYTES_MAX 36
 
-/* Returns false. */
-static bool refuse(struct modern_heartbeat *request, enum wire_error error, const char *message)
-{
-    request->error = error;
-    request->error_message = message;
-    return false;
-}
-
 static const char *find_flaw(const struct modern_heartbeat *request)
 {
     if (modern_is_blank(request->member_id) || modern_is_blank(request->group_id)) {
@@ -45,16 +37,17 @@ static bool check_member(const struct consumer_group *group, const struct modern
     int32_t epoch = request->member_epoch;
     if (epoch == MODERN_EPOCH_JOIN) {
         return list_is_empty(&group->share->waiters) ||
-               refuse(request, WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS,
-                      "The state of the group is being deleted.");
+               modern_refuse(request, WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS,
+                             "The state of the group is being deleted.");
     }
     if (member == NULL) {
-        return refuse(request, WIRE_ERROR_UNKNOWN_MEMBER_ID, "The group has no such member.");
+        return modern_refuse(request, WIRE_ERROR_UNKNOWN_MEMBER_ID,
+                             "The group has no such member.");
     }
     return epoch == MODERN_EPOCH_LEAVE || epoch == member->epoch ||
            epoch == member->previous_epoch ||
-           refuse(request, WIRE_ERROR_FENCED_MEMBER_EPOCH,
-                  "The member has another epoch. Join again.");
+           modern_refuse(request, WIRE_ERROR_FENCED_MEMBER_EPOCH,
+                         "The member has another epoch. Join again.");
 }
 
 static void fill_response(const struct consumer_group *group, const struct modern_member *member,
@@ -68,7 +61,8 @@ static void fill_response(const struct consumer_group *group, const struct moder
     }
     if (sends_assignment &&
         !modern_partitions_list(&member->assigned, request->arena, &request->assignment)) {
-        (void)refuse(request, WIRE_ERROR_UNKNOWN_SERVER_ERROR, "The assignment is too large.");
+        (void)modern_refuse(request, WIRE_ERROR_UNKNOWN_SERVER_ERROR,
+                            "The assignment is too large.");
     }
 }
 
@@ -92,7 +86,7 @@ static void join_or_stay(struct consumer_group *group, struct modern_member *mem
     };
     const char *lack = modern_group_lacks_room(modern, member, &profile, 0);
     if (lack != NULL) {
-        (void)refuse(request, WIRE_ERROR_GROUP_MAX_SIZE_REACHED, lack);
+        (void)modern_refuse(request, WIRE_ERROR_GROUP_MAX_SIZE_REACHED, lack);
         return;
     }
     member = modern_member_admit(modern, profile.id, none);

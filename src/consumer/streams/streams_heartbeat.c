@@ -13,14 +13,6 @@ static struct streams_heartbeat *whole(struct modern_heartbeat *common)
     return container_of(common, struct streams_heartbeat, common);
 }
 
-/* Returns false. */
-static bool refuse(struct modern_heartbeat *common, enum wire_error error, const char *message)
-{
-    common->error = error;
-    common->error_message = message;
-    return false;
-}
-
 /* ---- The form of the request ---- */
 
 static const char *find_flaw(const struct streams_group_heartbeat_request *body)
@@ -66,13 +58,13 @@ static bool offer(struct modern_heartbeat *common, struct consumer_group *group,
         return false;
     }
     if (group->state != CONSUMER_GROUP_EMPTY) {
-        return refuse(common, WIRE_ERROR_INVALID_REQUEST,
-                      "The members of the group run another topology. Stop them all first.");
+        return modern_refuse(common, WIRE_ERROR_INVALID_REQUEST,
+                             "The members of the group run another topology. Stop them all first.");
     }
     /* The limit counts the topology, and its topics once more. */
     if (2 * (size_t)topology->value.length > modern_bytes_max(group->table)) {
-        return refuse(common, WIRE_ERROR_STREAMS_INVALID_TOPOLOGY,
-                      "The topology is too large to store.");
+        return modern_refuse(common, WIRE_ERROR_STREAMS_INVALID_TOPOLOGY,
+                             "The topology is too large to store.");
     }
     if (group->modern == NULL) {
         int32_t generation = group->generation;
@@ -89,14 +81,14 @@ static bool offer(struct modern_heartbeat *common, struct consumer_group *group,
 static bool prepare(struct modern_heartbeat *common, struct consumer_group *group)
 {
     if (consumer_group_is_classic(group) && group->state != CONSUMER_GROUP_EMPTY) {
-        return refuse(common, WIRE_ERROR_GROUP_ID_NOT_FOUND,
-                      "The group has members of the classic protocol. Stop them all first.");
+        return modern_refuse(common, WIRE_ERROR_GROUP_ID_NOT_FOUND,
+                             "The group has members of the classic protocol. Stop them all first.");
     }
     const char *flaw = NULL;
     struct streams_topology *topology =
         streams_topology_from_request(&whole(common)->body->topology, &flaw);
     if (topology == NULL) {
-        return refuse(common, WIRE_ERROR_STREAMS_INVALID_TOPOLOGY, flaw);
+        return modern_refuse(common, WIRE_ERROR_STREAMS_INVALID_TOPOLOGY, flaw);
     }
     if (!offer(common, group, topology)) {
         streams_topology_free(topology);
@@ -157,8 +149,8 @@ static bool read_owned(struct modern_heartbeat *common, const struct modern_grou
     const struct streams_group_heartbeat_request *body = whole(common)->body;
     if (body->process_id.length >= 0 &&
         !wire_string_same(body->process_id, consumer_text_view(&member->streams->process_id))) {
-        return refuse(common, WIRE_ERROR_INVALID_REQUEST,
-                      "Only a joining member may give another process id.");
+        return modern_refuse(common, WIRE_ERROR_INVALID_REQUEST,
+                             "Only a joining member may give another process id.");
     }
     struct modern_partitions named = {0};
     bool is_valid = read_tasks(&named, modern, member, STREAMS_ACTIVE, body->active_tasks,
@@ -173,8 +165,8 @@ static bool read_owned(struct modern_heartbeat *common, const struct modern_grou
     whole(common)->is_behind =
         body->active_tasks_count >= 0 && !modern_partitions_equal(&named, &member->assigned);
     modern_partitions_free(&named);
-    return is_valid || refuse(common, WIRE_ERROR_INVALID_REQUEST,
-                              "The member names a task that the topology does not have.");
+    return is_valid || modern_refuse(common, WIRE_ERROR_INVALID_REQUEST,
+                                     "The member names a task that the topology does not have.");
 }
 
 /* ---- The member ---- */
@@ -247,7 +239,7 @@ void streams_heartbeat(struct consumer_table *table, struct streams_heartbeat *h
     heartbeat->response.member_epoch = body->member_epoch;
     const char *flaw = find_flaw(body);
     if (flaw != NULL) {
-        (void)refuse(common, WIRE_ERROR_INVALID_REQUEST, flaw);
+        (void)modern_refuse(common, WIRE_ERROR_INVALID_REQUEST, flaw);
         common->done(common);
     } else {
         modern_heartbeat_as(table, common, &variant);

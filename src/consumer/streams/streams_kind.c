@@ -7,12 +7,6 @@
 #include "consumer/assignor/sticky.h"
 #include "consumer/streams/streams_private.h"
 
-static enum wire_error check_commit(struct consumer_group *group,
-                                    const struct consumer_commit *commit)
-{
-    return modern_commit_check(group->modern, commit);
-}
-
 static bool subscribes(const struct consumer_group *group, struct wire_string topic)
 {
     const struct streams_topic *found = streams_topic_find(group->modern->streams->topology, topic);
@@ -89,7 +83,7 @@ const struct group_kind streams_kind = {
     .restore = streams_restore,
     .destroy = modern_group_free,
     .check_deadlines = modern_check_deadlines,
-    .check_commit = check_commit,
+    .check_commit = modern_commit_check,
     .subscribes = subscribes,
     .downgrade_empty = migration_downgrade_empty,
     .view_head = view_head,
