@@ -113,8 +113,6 @@ static const char *match_topics(struct modern_heartbeat *beat, struct wire_strin
     return NULL;
 }
 
-/* After a final error a client ends, or gives up its partitions.  So such an error needs a
- * confirmed coordinator. */
 static void beat_done(struct modern_heartbeat *beat)
 {
     struct beat_work *work = container_of(beat, struct beat_work, beat);
@@ -123,10 +121,8 @@ static void beat_done(struct modern_heartbeat *beat)
         pattern_job_start(scatter_item_shard(&item->head), &work->match);
     } else if (work->must_match) { /* memory is short: the client tries again */
         coordinator_item_done(item, WIRE_ERROR_COORDINATOR_LOAD_IN_PROGRESS);
-    } else if (beat->error == WIRE_ERROR_NONE || wire_error_is_retriable(beat->error)) {
-        coordinator_item_done(item, beat->error);
     } else {
-        coordinator_item_done_if_confirmed(item, beat->error);
+        group_heartbeat_done(item, beat->error);
     }
 }
 
@@ -197,23 +193,13 @@ static enum wire_error beat_check(const struct request *request, struct modern_h
         beat->error_message = GROUP_HOST_FEATURE_IS_OFF;
         log_feature_is_off(request->shard);
     } else if (error == WIRE_ERROR_NONE) {
-        error = access_check(request, ACCESS_GROUP, beat->group_id);
+        error = group_heartbeat_check(request, beat);
     }
-    for (int32_t i = 0; error == WIRE_ERROR_NONE && i < beat->topic_count; i++) {
-        error = access_check(request, ACCESS_TOPIC, beat->topics[i]);
-    }
-    if (error != WIRE_ERROR_NONE) {
-        return error;
-    }
-    if (beat->group_id.length == 0) {
-        beat->error_message = "The request names no group.";
-        return WIRE_ERROR_INVALID_REQUEST;
-    }
-    if (!is_offered(request->shard->config, beat->assignor)) {
+    if (error == WIRE_ERROR_NONE && !is_offered(request->shard->config, beat->assignor)) {
         beat->error_message = "The assignor is not among the broker's group.consumer.assignors.";
         return WIRE_ERROR_UNSUPPORTED_ASSIGNOR;
     }
-    return WIRE_ERROR_NONE;
+    return error;
 }
 
 void api_consumer_group_heartbeat(struct request *request,

@@ -113,16 +113,10 @@ static void respond(struct coordinator_call *call)
 
 /* ---- On the coordinator's shard ---- */
 
-/* After a final error a client ends, or gives up its tasks.  So such an error needs a confirmed
- * coordinator. */
 static void beat_done(struct modern_heartbeat *beat)
 {
     struct coordinator_item *item = &container_of(beat, struct beat_work, beat.common)->call.item;
-    if (beat->error == WIRE_ERROR_NONE || wire_error_is_retriable(beat->error)) {
-        coordinator_item_done(item, beat->error);
-    } else {
-        coordinator_item_done_if_confirmed(item, beat->error);
-    }
+    group_heartbeat_done(item, beat->error);
 }
 
 static void perform(struct coordinator_item *item, void *table)

@@ -35,6 +35,28 @@ void group_member_done(struct coordinator_item *item, enum wire_error error)
     }
 }
 
+void group_heartbeat_done(struct coordinator_item *item, enum wire_error error)
+{
+    if (error == WIRE_ERROR_NONE || wire_error_is_retriable(error)) {
+        coordinator_item_done(item, error);
+    } else {
+        coordinator_item_done_if_confirmed(item, error);
+    }
+}
+
+enum wire_error group_heartbeat_check(const struct request *request, struct modern_heartbeat *beat)
+{
+    enum wire_error error = access_check(request, ACCESS_GROUP, beat->group_id);
+    for (int32_t i = 0; error == WIRE_ERROR_NONE && i < beat->topic_count; i++) {
+        error = access_check(request, ACCESS_TOPIC, beat->topics[i]);
+    }
+    if (error == WIRE_ERROR_NONE && beat->group_id.length == 0) {
+        beat->error_message = "The request names no group.";
+        return WIRE_ERROR_INVALID_REQUEST;
+    }
+    return error;
+}
+
 struct wire_string group_member_host(const struct request *request, char text[IO_ADDRESS_TEXT_SIZE])
 {
     char address[IO_ADDRESS_TEXT_SIZE];

@@ -23,6 +23,11 @@ void group_member_send(struct coordinator_call *call, const struct coordinator_o
 /* Ends that call on the coordinator's shard.  A client ends when it gets FENCED_INSTANCE_ID, and a
  * replaced coordinator may not know a member's newest id.  So this error needs a confirmation. */
 void group_member_done(struct coordinator_item *item, enum wire_error error);
+/* Does the same for the heartbeat of a consumer, streams or share group.  After a final error a
+ * client ends, or gives up its partitions.  So such an error needs a confirmed coordinator. */
+void group_heartbeat_done(struct coordinator_item *item, enum wire_error error);
+/* Checks the permissions on the heartbeat's group and topics, and that it names a group. */
+enum wire_error group_heartbeat_check(const struct request *request, struct modern_heartbeat *beat);
 /* Writes the member's address as Kafka does: a slash, then the address without the port. */
 struct wire_string group_member_host(const struct request *request,
                                      char text[IO_ADDRESS_TEXT_SIZE]);

@@ -5,7 +5,6 @@
  *
  * Locality: the shard of the request; perform and beat_done on the coordinator's.
  */
-#include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/api/group/group_request.h"
 #include "broker/coordinator/group_host.h"
@@ -49,15 +48,9 @@ static void respond(struct coordinator_call *call)
     share_group_heartbeat_respond(call->request, &response);
 }
 
-/* A client ends after a final error, so such an error needs a confirmed coordinator. */
 static void beat_done(struct modern_heartbeat *beat)
 {
-    struct coordinator_item *item = &container_of(beat, struct beat_work, beat)->call.item;
-    if (beat->error == WIRE_ERROR_NONE || wire_error_is_retriable(beat->error)) {
-        coordinator_item_done(item, beat->error);
-    } else {
-        coordinator_item_done_if_confirmed(item, beat->error);
-    }
+    group_heartbeat_done(&container_of(beat, struct beat_work, beat)->call.item, beat->error);
 }
 
 static void perform(struct coordinator_item *item, void *table)
@@ -72,17 +65,7 @@ static enum wire_error beat_check(const struct request *request, struct modern_h
     enum wire_error error =
         group_host_heartbeat_error(share_host_check_feature(request->shard), beat->member_epoch);
     beat->error_message = share_host_explain(error);
-    if (error == WIRE_ERROR_NONE) {
-        error = access_check(request, ACCESS_GROUP, beat->group_id);
-    }
-    for (int32_t i = 0; error == WIRE_ERROR_NONE && i < beat->topic_count; i++) {
-        error = access_check(request, ACCESS_TOPIC, beat->topics[i]);
-    }
-    if (error == WIRE_ERROR_NONE && beat->group_id.length == 0) {
-        beat->error_message = "The request names no group.";
-        return WIRE_ERROR_INVALID_REQUEST;
-    }
-    return error;
+    return error != WIRE_ERROR_NONE ? error : group_heartbeat_check(request, beat);
 }
 
 void api_share_group_heartbeat(struct request *request, struct share_group_heartbeat_request *body)
