@@ -25,12 +25,12 @@ static void route(struct coordinator_item *item, const struct request *request,
 
 void *coordinator_call_new(struct request *request, const void *body, size_t state_bytes)
 {
-    struct scatter *scatter = request_allocate(request, 1, sizeof *scatter);
-    struct coordinator_call *call =
-        scatter != NULL ? scatter_init(scatter, request, 1, state_bytes) : NULL;
-    if (call != NULL) {
-        *call = (struct coordinator_call){.request = request, .body = body, .scatter = scatter};
+    struct scatter *scatter = scatter_new(request, NULL, 1, state_bytes);
+    if (scatter == NULL) {
+        return NULL;
     }
+    struct coordinator_call *call = scatter->items;
+    *call = (struct coordinator_call){.request = request, .body = body, .scatter = scatter};
     return call;
 }
 

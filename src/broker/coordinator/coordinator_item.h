@@ -4,7 +4,7 @@
  * scatter (route/scatter.h).
  *
  * A request about one key is a coordinator_call.  A request about many makes its items with
- * scatter_init(), and routes them with coordinator_items_route().
+ * scatter_new(), and routes them with coordinator_items_route().
  *
  * Locality: perform and the functions that end an item on the coordinator's shard, all else on the
  * shard of the request.

@@ -56,14 +56,12 @@ static void perform(struct coordinator_item *item, void *table)
 void api_delete_groups(struct request *request, struct delete_groups_request *body)
 {
     static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform};
-    struct scatter *scatter = request_allocate(request, 1, sizeof *scatter);
-    struct delete_item *items =
-        scatter != NULL
-            ? scatter_init(scatter, request, (uint64_t)body->groups_names_count, sizeof *items)
-            : NULL;
-    if (items == NULL) {
+    struct scatter *scatter =
+        scatter_new(request, NULL, (uint64_t)body->groups_names_count, sizeof(struct delete_item));
+    if (scatter == NULL) {
         return;
     }
+    struct delete_item *items = scatter->items;
     for (uint32_t i = 0; i < scatter->count; i++) {
         items[i].item.key = body->groups_names[i];
     }

@@ -21,16 +21,12 @@ struct describe_item {
     struct consumer_group_view view;
 };
 
-struct describe_work {
-    struct scatter scatter;
-    bool wants_operations;
-};
-
 /* Returns false when the request is dropped. */
-static bool describe(const struct describe_work *work, const struct describe_item *from,
+static bool describe(const struct scatter *scatter, const struct describe_item *from,
                      described_group *group)
 {
-    struct request *request = work->scatter.request;
+    struct request *request = scatter->request;
+    const struct describe_groups_request *body = scatter->context;
     const struct consumer_group_view *view = &from->view;
     describe_groups_response_described_group_init(group);
     group->group_id = from->item.key;
@@ -46,7 +42,7 @@ static bool describe(const struct describe_work *work, const struct describe_ite
         group->error_message = wire_string_from(view->type != CONSUMER_TYPE_CLASSIC
                                                     ? "The group does not use the classic protocol."
                                                     : "The consumer group does not exist.");
-    } else if (work->wants_operations) {
+    } else if (body->include_authorized_operations) {
         group->authorized_operations = access_group_operations(request, group->group_id);
     }
     group->members = request_allocate(request, (size_t)view->member_count, sizeof *group->members);
@@ -78,8 +74,7 @@ static void respond(struct scatter *scatter)
         const struct describe_item *original = (const void *)items[i].item.original;
         if (original != NULL) {
             response.groups[i] = response.groups[original - items];
-        } else if (!describe(container_of(scatter, struct describe_work, scatter), &items[i],
-                             &response.groups[i])) {
+        } else if (!describe(scatter, &items[i], &response.groups[i])) {
             return;
         }
     }
@@ -103,18 +98,15 @@ static void perform(struct coordinator_item *item, void *table)
 void api_describe_groups(struct request *request, struct describe_groups_request *body)
 {
     static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform};
-    struct describe_work *work = request_allocate(request, 1, sizeof *work);
-    struct describe_item *items =
-        work != NULL
-            ? scatter_init(&work->scatter, request, (uint64_t)body->groups_count, sizeof *items)
-            : NULL;
-    if (items == NULL) {
+    struct scatter *scatter =
+        scatter_new(request, body, (uint64_t)body->groups_count, sizeof(struct describe_item));
+    if (scatter == NULL) {
         return;
     }
+    struct describe_item *items = scatter->items;
     for (int32_t i = 0; i < body->groups_count; i++) {
         items[i].item.key = body->groups[i];
     }
-    work->wants_operations = body->include_authorized_operations;
-    coordinator_items_route(&work->scatter, sizeof *items, operation.topic);
-    scatter_send(&work->scatter, &operation.scatter, respond);
+    coordinator_items_route(scatter, sizeof *items, operation.topic);
+    scatter_send(scatter, &operation.scatter, respond);
 }

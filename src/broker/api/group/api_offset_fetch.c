@@ -292,12 +292,11 @@ void api_offset_fetch(struct request *request, struct offset_fetch_request *body
                                                            .confirms_first = true};
     bool is_batch = request->version >= GROUPS_MIN_VERSION;
     uint32_t count = is_batch ? (uint32_t)body->groups_count : 1;
-    struct scatter *scatter = request_allocate(request, 1, sizeof *scatter);
-    struct fetch_item *items =
-        scatter != NULL ? scatter_init(scatter, request, count, sizeof *items) : NULL;
-    if (items == NULL) {
+    struct scatter *scatter = scatter_new(request, NULL, count, sizeof(struct fetch_item));
+    if (scatter == NULL) {
         return;
     }
+    struct fetch_item *items = scatter->items;
     for (uint32_t i = 0; i < count; i++) {
         items[i].requires_stable = body->require_stable;
         items[i].shows_mirror_marks = body->with_mirror_marks;

@@ -20,11 +20,6 @@ struct group_item {
     described_group view;
 };
 
-struct describe_work {
-    struct scatter scatter;
-    const struct streams_group_describe_request *body;
-};
-
 static bool may_see(const struct request *request,
                     const struct streams_group_describe_response_subtopology *of)
 {
@@ -47,10 +42,10 @@ static bool may_see(const struct request *request,
     return may;
 }
 
-static void finish(const struct describe_work *work, struct group_item *from,
-                   described_group *group)
+static void finish(const struct scatter *scatter, struct group_item *from, described_group *group)
 {
-    const struct request *request = work->scatter.request;
+    const struct request *request = scatter->request;
+    const struct streams_group_describe_request *body = scatter->context;
     const struct streams_group_describe_response_topology *topology = &from->view.topology;
     enum wire_error error = from->item.head.error;
     for (int32_t i = 0; error == WIRE_ERROR_NONE && i < topology->subtopologies_count; i++) {
@@ -66,10 +61,10 @@ static void finish(const struct describe_work *work, struct group_item *from,
         group->error_message = from->view.error_message;
     } else {
         *group = from->view;
-        if (work->body->include_authorized_operations) {
+        if (body->include_authorized_operations) {
             group->authorized_operations = access_group_operations(request, from->item.key);
         }
-        if (work->body->include_topology_description) {
+        if (body->include_topology_description) {
             group->topology_description_status = DESCRIPTION_NOT_STORED;
         }
     }
@@ -87,8 +82,7 @@ static void respond(struct scatter *scatter)
     }
     for (uint32_t i = 0; i < scatter->count; i++) {
         if (items[i].item.original == NULL || items[i].item.key.length == 0) {
-            finish(container_of(scatter, struct describe_work, scatter), &items[i],
-                   &response.groups[response.groups_count++]);
+            finish(scatter, &items[i], &response.groups[response.groups_count++]);
         }
     }
     streams_group_describe_respond(scatter->request, &response);
@@ -106,14 +100,12 @@ void api_streams_group_describe(struct request *request,
 {
     static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform,
                                                            .confirms_first = true};
-    struct describe_work *work = request_allocate(request, 1, sizeof *work);
-    struct group_item *items =
-        work != NULL
-            ? scatter_init(&work->scatter, request, (uint64_t)body->group_ids_count, sizeof *items)
-            : NULL;
-    if (items == NULL) {
+    struct scatter *scatter =
+        scatter_new(request, body, (uint64_t)body->group_ids_count, sizeof(struct group_item));
+    if (scatter == NULL) {
         return;
     }
+    struct group_item *items = scatter->items;
     enum wire_error error = group_host_check_streams(request->shard);
     for (int32_t i = 0; i < body->group_ids_count; i++) {
         streams_group_describe_response_described_group_init(&items[i].view);
@@ -125,7 +117,6 @@ void api_streams_group_describe(struct request *request,
             items[i].item.head.error = WIRE_ERROR_INVALID_GROUP_ID;
         }
     }
-    work->body = body;
-    coordinator_items_route(&work->scatter, sizeof *items, operation.topic);
-    scatter_send(&work->scatter, &operation.scatter, respond);
+    coordinator_items_route(scatter, sizeof *items, operation.topic);
+    scatter_send(scatter, &operation.scatter, respond);
 }

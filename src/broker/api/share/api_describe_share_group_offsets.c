@@ -27,11 +27,6 @@ struct group_item {
     struct share_offset_calls calls;
 };
 
-struct describe_work {
-    struct scatter scatter;
-    bool wants_progress;
-};
-
 /* ---- The response ---- */
 
 /* As in Kafka, a partition that does not exist has no offset, and no error either. */
@@ -69,10 +64,11 @@ static void describe_partition(const struct share_offset_item *item, bool wants_
 }
 
 /* Returns false when the request is dropped. */
-static bool describe_group(struct describe_work *work, const struct group_item *from,
+static bool describe_group(const struct scatter *scatter, const struct group_item *from,
                            described_group *group)
 {
-    struct request *request = work->scatter.request;
+    struct request *request = scatter->request;
+    const struct describe_share_group_offsets_request *body = scatter->context;
     enum wire_error error = from->item.head.error;
     int32_t topic_count = error == WIRE_ERROR_NONE ? from->listed.topic_count : 0;
     described_topic *topics = request_allocate(request, (size_t)topic_count, sizeof *topics);
@@ -93,7 +89,7 @@ static bool describe_group(struct describe_work *work, const struct group_item *
         bool is_named = from->asked->topics_count >= 0;
         described_partition *first = partitions;
         for (int32_t j = 0; j < topic->partition_count; j++) {
-            describe_partition(item++, work->wants_progress, partitions);
+            describe_partition(item++, body->with_progress, partitions);
             partitions += is_named || partitions->start_offset >= 0 ||
                           partitions->error_code != WIRE_ERROR_NONE;
         }
@@ -116,8 +112,7 @@ static void respond(struct scatter *scatter)
     }
     for (uint32_t i = 0; i < scatter->count; i++) {
         if (items[i].item.original == NULL &&
-            !describe_group(container_of(scatter, struct describe_work, scatter), &items[i],
-                            &response.groups[response.groups_count++])) {
+            !describe_group(scatter, &items[i], &response.groups[response.groups_count++])) {
             return;
         }
     }
@@ -222,22 +217,19 @@ void api_describe_share_group_offsets(struct request *request,
 {
     static const struct coordinator_operation operation = {GROUP_OPERATION, .perform = perform,
                                                            .confirms_first = true};
-    struct describe_work *work = request_allocate(request, 1, sizeof *work);
-    struct group_item *items =
-        work != NULL
-            ? scatter_init(&work->scatter, request, (uint64_t)body->groups_count, sizeof *items)
-            : NULL;
-    if (items == NULL) {
+    struct scatter *scatter =
+        scatter_new(request, body, (uint64_t)body->groups_count, sizeof(struct group_item));
+    if (scatter == NULL) {
         return;
     }
-    work->wants_progress = body->with_progress;
+    struct group_item *items = scatter->items;
     for (int32_t i = 0; i < body->groups_count; i++) {
         items[i].asked = &body->groups[i];
         items[i].wants_state = body->with_state && body->groups_count == 1;
         items[i].item.key = body->groups[i].group_id;
         items[i].item.head.error = share_host_check_feature(request->shard);
     }
-    coordinator_items_route(&work->scatter, sizeof *items, operation.topic);
+    coordinator_items_route(scatter, sizeof *items, operation.topic);
     for (int32_t i = 0; i < body->groups_count; i++) {
         bool names_topics = items[i].item.original == NULL &&
                             items[i].item.head.error == WIRE_ERROR_NONE &&
@@ -247,5 +239,5 @@ void api_describe_share_group_offsets(struct request *request,
             return;
         }
     }
-    scatter_send(&work->scatter, &operation.scatter, respond);
+    scatter_send(scatter, &operation.scatter, respond);
 }
