@@ -50,6 +50,11 @@ static bool is_wanted(uint8_t state)
     return state == CLUSTER_REPLICA_SETTLED || state == CLUSTER_REPLICA_ADDING;
 }
 
+static bool was_replica_before(uint8_t state)
+{
+    return state == CLUSTER_REPLICA_SETTLED || state == CLUSTER_REPLICA_REMOVING;
+}
+
 bool cluster_partition_wants(const struct cluster_partition *partition, uint32_t position)
 {
     require(position < partition->replica_count);
@@ -71,8 +76,7 @@ uint32_t cluster_partition_in_sync_min(const struct cluster_partition *partition
 {
     uint32_t before = 0;
     for (uint32_t i = 0; i < partition->replica_count; i++) {
-        before += partition->states[i] == CLUSTER_REPLICA_SETTLED ||
-                  partition->states[i] == CLUSTER_REPLICA_REMOVING;
+        before += was_replica_before(partition->states[i]);
     }
     uint32_t after = cluster_partition_replication_factor(partition);
     uint32_t factor = before < after ? before : after;
@@ -159,11 +163,6 @@ static void append(struct cluster_partition *partition, uint32_t broker_id, uint
     partition->replicas[at] = broker_id;
     partition->placements[at] = placement;
     partition->states[at] = (uint8_t)state;
-}
-
-static bool was_replica_before(uint8_t state)
-{
-    return state == CLUSTER_REPLICA_SETTLED || state == CLUSTER_REPLICA_REMOVING;
 }
 
 /* Appends the replicas of the target.  Returns true when one of them was outside the previous

@@ -7,6 +7,7 @@
 #include "broker/controller/founding.h"
 
 #include "base/arena.h"
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/trace.h"
@@ -159,11 +160,7 @@ static void found(struct founding *founding)
 static bool is_own_list(const struct broker_config *config, const uint32_t *ids, int32_t count)
 {
     for (size_t i = 0; i < config->controller_count; i++) {
-        bool is_there = false;
-        for (int32_t j = 0; j < count; j++) {
-            is_there = is_there || ids[j] == config->controllers[i].id;
-        }
-        if (!is_there) {
+        if (!array_has_id(ids, (size_t)count, config->controllers[i].id)) {
             return false;
         }
     }

@@ -7,6 +7,7 @@
  */
 #include "broker/controller/lost_brokers.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/memory.h"
 #include "base/path.h"
@@ -116,12 +117,7 @@ static uint32_t count_refusable(const struct lost_brokers *lost)
 
 static bool is_declared_lost(const struct lost_brokers_order *order, uint32_t broker_id)
 {
-    for (uint32_t i = 0; i < order->count; i++) {
-        if (order->ids[i] == broker_id) {
-            return true;
-        }
-    }
-    return false;
+    return array_has_id(order->ids, order->count, broker_id);
 }
 
 static bool is_offline(const struct lost_brokers *lost, uint32_t broker_id)

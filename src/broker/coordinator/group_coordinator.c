@@ -22,8 +22,6 @@
 #include "consumer/share/share.h"
 #include "replica/frame.h"
 
-#include <stdio.h>
-
 #define TICK_MS 100
 #define COUNT_MS 1000
 #define EXPIRE_MS 600000
@@ -64,13 +62,11 @@ static void append(void *owner, struct buf *batch, struct coordinator_write *wri
 static void unique_id(void *owner, char text[37])
 {
     struct group_coordinator *coordinator = owner;
-    uint8_t b[16];
-    io_random_secure(coordinator->shard->loop, b, sizeof b);
-    b[6] = (uint8_t)((b[6] & 0x0f) | 0x40); /* RFC 9562: version 4 */
-    b[8] = (uint8_t)((b[8] & 0x3f) | 0x80);
-    snprintf(text, 37, "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-%02x%02x%02x%02x%02x%02x", b[0],
-             b[1], b[2], b[3], b[4], b[5], b[6], b[7], b[8], b[9], b[10], b[11], b[12], b[13],
-             b[14], b[15]);
+    struct uuid id;
+    io_random_secure(coordinator->shard->loop, id.bytes, sizeof id.bytes);
+    id.bytes[6] = (uint8_t)((id.bytes[6] & 0x0f) | 0x40); /* RFC 9562: version 4 */
+    id.bytes[8] = (uint8_t)((id.bytes[8] & 0x3f) | 0x80);
+    (void)uuid_format_hex(&id, text);
 }
 
 static enum consumer_partition_state find_partition(void *owner, struct wire_string topic,

@@ -9,6 +9,7 @@
 
 #include "base/arena.h"
 #include "base/assert.h"
+#include "base/big_endian.h"
 #include "base/time_units.h"
 #include "base/trace.h"
 #include "broker/peer/given_up_directories.h"
@@ -324,8 +325,7 @@ static void on_data(struct io_stream *stream)
         if (length < 4) {
             break;
         }
-        size_t size = (size_t)input[0] << 24 | (size_t)input[1] << 16 | (size_t)input[2] << 8 |
-                      (size_t)input[3];
+        size_t size = big_endian_get(input, 4);
         size_t max = dial->state == PEER_DIAL_READY ? RESPONSE_BYTES_MAX : HELLO_RESPONSE_BYTES_MAX;
         if (size < 4 || size > max) {
             fail(dial, "an answer of an invalid size");

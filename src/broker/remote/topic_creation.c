@@ -98,8 +98,7 @@ static void take_error(struct topic_creation *creation,
                      result->name.data);
     }
     for (int32_t i = 0; i < creation->count; i++) {
-        if (result->name.length == creation->names[i].length &&
-            memcmp(result->name.data, creation->names[i].data, (size_t)result->name.length) == 0) {
+        if (wire_string_same(result->name, creation->names[i])) {
             creation->errors[i] = lasting_error(result->error_code);
             if (creation->errors[i] != WIRE_ERROR_NONE &&
                 creation->errors[i] != WIRE_ERROR_LEADER_NOT_AVAILABLE) {

@@ -168,8 +168,7 @@ static bool is_in_rack(void *context, int32_t topic, int32_t partition, struct w
     const struct modern_job *job = context;
     for (const struct job_rack *rack = job->found[topic].racks[partition]; rack != NULL;
          rack = rack->next) {
-        if (rack->name.length > 0 && rack->name.length == wanted.length &&
-            memcmp(rack->name.data, wanted.data, (size_t)wanted.length) == 0) {
+        if (rack->name.length > 0 && wire_string_same(rack->name, wanted)) {
             return true;
         }
     }

@@ -11,6 +11,7 @@
  *
  * Locality: shard 0.
  */
+#include "base/array.h"
 #include "base/trace.h"
 #include "broker/api/api.h"
 #include "broker/controller/metadata_write.h"
@@ -27,23 +28,14 @@
 
 /* ---- Partitions without a copy ---- */
 
-static bool is_among(const struct give_up_directories_request *lost, uint32_t broker_id)
-{
-    for (int32_t i = 0; i < lost->broker_ids_count; i++) {
-        if (lost->broker_ids[i] == broker_id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool is_gone(const struct broker_shard *shard, const struct cluster_partition *partition,
                     const struct give_up_directories_request *lost)
 {
     uint32_t leader = 0;
     uint64_t term = 0;
     for (uint32_t i = 0; i < partition->replica_count; i++) {
-        if (!is_among(lost, partition->replicas[i])) {
+        if (!array_has_id(lost->broker_ids, (size_t)lost->broker_ids_count,
+                          partition->replicas[i])) {
             return false;
         }
     }

@@ -16,8 +16,6 @@
 #include "wire/mirrored_commit.h"
 #include "wire/offset_fetch.h"
 
-#include <string.h>
-
 #define GROUPS_MIN_VERSION 8
 #define TOP_ERROR_MIN_VERSION 2
 
@@ -44,10 +42,8 @@ struct fetch_item {
 
 static bool same_topic(const struct consumer_offset *left, const struct consumer_offset *right)
 {
-    return left->topic.length == right->topic.length &&
-           uuid_equal(&left->topic_id, &right->topic_id) &&
-           (left->topic.length <= 0 ||
-            memcmp(left->topic.data, right->topic.data, (size_t)left->topic.length) == 0);
+    return wire_string_same(left->topic, right->topic) &&
+           uuid_equal(&left->topic_id, &right->topic_id);
 }
 
 /* Refuses the offsets of topics that the client may not see.  A request for all offsets learns

@@ -351,23 +351,18 @@ static void describe_broker(struct description *description, described_resource 
 
 /* ---- Consumer groups ---- */
 
-static const char *number_text(struct description *description, int32_t number)
-{
-    char *text = allocate(description, sizeof "-2147483648", 1);
-    if (text == NULL) {
-        return "";
-    }
-    snprintf(text, sizeof "-2147483648", "%d", number);
-    return text;
-}
-
 static const char *group_number_text(struct description *description,
                                      const struct topic_config_row *row, int32_t number)
 {
     if (row->type == TOPIC_CONFIG_BOOLEAN) {
         return number != 0 ? "true" : "false";
     }
-    return number_text(description, number);
+    char *text = allocate(description, sizeof "-2147483648", 1);
+    if (text == NULL) {
+        return "";
+    }
+    snprintf(text, sizeof "-2147483648", "%d", number);
+    return text;
 }
 
 static const char *group_text(struct description *description, struct wire_string text)

@@ -15,8 +15,6 @@
 #include "broker/state/broker_shard.h"
 #include "wire/describe_log_dirs.h"
 
-#include <string.h>
-
 typedef struct describe_log_dirs_response_describe_log_dirs_topic described_topic;
 typedef struct describe_log_dirs_response_describe_log_dirs_partition described_partition;
 
@@ -116,13 +114,9 @@ static void add_partition(struct log_dirs_work *work, const struct cluster_topic
 static bool begin_topic(struct log_dirs_work *work, const struct cluster_topic *topic)
 {
     described_topic *described = &work->topics[work->topic_count];
-    char *name = arena_allocate(&work->scatter.request->arena, topic->name_length);
     describe_log_dirs_response_describe_log_dirs_topic_init(described);
-    if (name != NULL) {
-        memcpy(name, topic->name, topic->name_length);
-        described->name = (struct wire_string){name, (int32_t)topic->name_length};
-    }
-    return name != NULL;
+    described->name = wire_string_from(arena_copy_text(&work->scatter.request->arena, topic->name));
+    return described->name.data != NULL;
 }
 
 static bool add_all(struct log_dirs_work *work)
