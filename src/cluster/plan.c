@@ -10,7 +10,6 @@
 #include "base/assert.h"
 #include "base/escape.h"
 #include "cluster/metadata.h"
-#include "cluster/record.h"
 
 #include <stdarg.h>
 #include <stdio.h>

@@ -220,7 +220,6 @@ void pending_forget(struct consumer_group *group, struct wire_string topic, int3
         free_offset(offset);
     }
     map_free(&partition->offsets);
-    map_init(&partition->offsets);
     drop_partition_if_idle(partition);
 }
 

@@ -79,7 +79,6 @@ static struct redrive_letter parse_letter(const struct run *run)
 void run_forget_letters(struct run *run)
 {
     map_free(&run->recent_by_hash);
-    map_init(&run->recent_by_hash);
     run->recent_first = run->recent_end;
 }
 

@@ -6,7 +6,6 @@
  */
 #include "share/records.h"
 
-#include "base/assert.h"
 #include "base/memory.h"
 #include "share/window_codec.h"
 #include "share/window_pass.h"

@@ -4,7 +4,6 @@
  */
 #include "broker/backup/backup_message.h"
 
-#include "base/assert.h"
 #include "broker/backup/backup_pins.h"
 #include "broker/backup/backup_round.h"
 #include "broker/call/peer_notify.h"

@@ -111,7 +111,6 @@ static void drop_pins(struct backup_pins *pins)
         drop_pin(pins->shard, pin);
     }
     map_free(&pins->pins);
-    map_init(&pins->pins);
 }
 
 static void lease_ended(struct io_timer *timer)

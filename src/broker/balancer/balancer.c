@@ -325,7 +325,6 @@ static void pass(struct broker_shard *shard)
 
 void balancer_order(struct broker_shard *shard, struct balancer_order *order)
 {
-    list_node_init(&order->node);
     list_append(&shard->balancer->orders, &order->node);
     pass(shard);
 }

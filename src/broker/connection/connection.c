@@ -186,7 +186,6 @@ static struct connection *connection_new(struct broker_shard *shard, struct io_s
     list_node_init(&connection->resuming);
     list_node_init(&connection->partial);
     list_node_init(&connection->in_queue);
-    list_node_init(&connection->node);
     list_append(&shard->connections->connections, &connection->node);
     io_timer_init(&connection->timer, connection_check_deadlines);
     io_timer_init(&connection->move_timer, NULL);

@@ -59,7 +59,6 @@ void deleted_names_add(struct broker_shard *shard, struct wire_string name)
     deleted->deleted_ns = io_now_ns(shard->loop);
     deleted->length = length;
     memcpy(deleted->name, name.data, length);
-    list_node_init(&deleted->node);
     list_append(&names->by_age, &deleted->node);
     map_put_bytes(&names->by_name, deleted->name, length, deleted);
     io_loop_again(shard->loop);

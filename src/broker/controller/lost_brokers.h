@@ -44,8 +44,6 @@ struct lost_brokers_census {
     uint32_t awaited_id; /* a member of such a group that neither responds nor is declared lost; 0:
                             none */
     uint32_t gone;       /* partitions of the cluster without any replica left */
-    /* Lost brokers whose directories the controller still accepts, though they are no voters. */
-    uint32_t refusable;
 };
 
 struct lost_brokers {

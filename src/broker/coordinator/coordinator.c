@@ -80,7 +80,6 @@ void coordinator_write(struct coordinator *coordinator, struct buf *batch,
 {
     write->end_offset = coordinator_propose(coordinator, batch);
     buf_release(batch);
-    list_node_init(&write->node);
     if (write->end_offset != 0) {
         list_append(&coordinator->writes, &write->node);
     } else {

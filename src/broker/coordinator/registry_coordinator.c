@@ -76,7 +76,6 @@ static void perform(struct coordinator_item *head, void *state)
     if (!coordinator_leads(coordinator->runtime)) {
         coordinator_item_done(head, WIRE_ERROR_NOT_COORDINATOR);
     } else if (registry_action_writes(request_of(item)->action)) {
-        list_node_init(&item->node);
         list_append(&coordinator->waiting, &item->node);
     } else {
         serve(coordinator, item);

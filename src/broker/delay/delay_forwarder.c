@@ -230,7 +230,6 @@ static struct delay_append *add_append(struct delay_forwarder *forwarder, struct
 {
     struct delay_append *own = memory_allocate_zeroed(sizeof *own);
     own->forwarder = forwarder;
-    list_node_init(&own->node);
     list_append(list, &own->node);
     return own;
 }

@@ -153,7 +153,6 @@ const struct understated_times *time_audit_findings(const struct partition *part
         wait->resume(wait, NULL);
         return NULL;
     }
-    list_node_init(&wait->node);
     list_append(&audit->waits, &wait->node);
     read_up_to(audit, end_offset);
     return NULL;

@@ -168,6 +168,5 @@ void share_trim_forget(struct share_shard *shares)
         memory_free(indexed);
     }
     map_free(&shares->indexed_batches);
-    map_init(&shares->indexed_batches);
     shares->indexed_bytes = 0;
 }

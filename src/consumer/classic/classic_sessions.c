@@ -160,7 +160,6 @@ void consumer_keep_departures(struct consumer_table *table, struct wire_string g
         list_init(&group->departures->covered);
         list_init(&group->departures->later);
     }
-    list_node_init(&write->node);
     list_append(&group->departures->later, &write->node);
     if (!is_writing) {
         write_next(&group->departures->write, WIRE_ERROR_NONE);

@@ -9,7 +9,6 @@
  *
  * Locality: the shard of the partition.
  */
-#include "base/memory.h"
 #include "consumer/share/share_private.h"
 
 #include <stdlib.h>

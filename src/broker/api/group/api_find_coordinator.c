@@ -8,7 +8,6 @@
  *
  * Locality: the shard of the request.
  */
-#include "base/trace.h"
 #include "broker/access/access.h"
 #include "broker/api/api.h"
 #include "broker/connection/connection.h"
