@@ -247,6 +247,5 @@ bool blockers_abort(struct admin_client *admin, const struct blocker *blocker)
         }
         reason = admin_error_text(error);
     }
-    tool_fail("%s-%d: %s", partition->topic->name, partition->index, reason);
-    return false;
+    return tool_refuse("%s-%d: %s", partition->topic->name, partition->index, reason);
 }

@@ -88,8 +88,7 @@ bool cluster_view_take_broker_id(const struct tool_options *options, const char 
 {
     const char *text = tool_positional(options, 0);
     if (text == NULL) {
-        (void)tool_usage("cluster %s needs the id of a broker", command);
-        return false;
+        return tool_refuse("cluster %s needs the id of a broker", command);
     }
     return tool_parse_number("the broker's id", text, 1, INT32_MAX, broker_id);
 }

@@ -177,9 +177,9 @@ static bool reach(const struct tool_options *options, rd_kafka_t *client)
             }
         }
     }
-    tool_fail("no broker answered within %d ms; is --brokers right? (%s)", options->reach_ms,
-              *problem->text != 0 ? problem->text : rd_kafka_err2str(error));
-    return false;
+    return tool_refuse("no broker answered within %d ms; is --brokers right? (%s)",
+                       options->reach_ms,
+                       *problem->text != 0 ? problem->text : rd_kafka_err2str(error));
 }
 
 rd_kafka_t *tool_client(const struct tool_options *options, rd_kafka_type_t type,

@@ -275,9 +275,8 @@ bool queues_describe_existing(struct admin_client *admin, struct group *queue)
         return false;
     }
     if (member_is(queue->document, "state", "Dead")) {
-        tool_fail("%s: there is no such share group; 'flotilla queue list' shows them",
-                  member_text(queue->document, "queue"));
-        return false;
+        return tool_refuse("%s: there is no such share group; 'flotilla queue list' shows them",
+                           member_text(queue->document, "queue"));
     }
     return true;
 }

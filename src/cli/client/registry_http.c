@@ -26,8 +26,8 @@ bool registry_http_open(struct registry_http *registry, const struct tool_option
         return true;
     }
     if (named != NULL && strchr(named, '@') != NULL) {
-        tool_fail("the URL of a registry must hold no login: use --user and --password-file");
-        return false;
+        return tool_refuse(
+            "the URL of a registry must hold no login: use --user and --password-file");
     }
     char *found = named == NULL ? addresses_of_registry(options, &error) : NULL;
     names_add_list(&registry->addresses, named != NULL ? named : found != NULL ? found : "");

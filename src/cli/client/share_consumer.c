@@ -276,8 +276,8 @@ static bool take_records(struct visit *visit, const struct acquired *acquired)
         }
     }
     if (records.error != NULL) {
-        is_good = tool_fail("%s-%d: %s", acquired->topic, partition->partition_index,
-                            records.error) == TOOL_DONE;
+        is_good =
+            tool_refuse("%s-%d: %s", acquired->topic, partition->partition_index, records.error);
     }
     records_close(&records);
     return is_good;
@@ -525,9 +525,9 @@ static bool read_rounds(struct member *member)
             return false;
         }
         if (member->has_lost_locks) {
-            return tool_fail("%s: locks have ended before the last message; flotilla queue peek "
-                             "needs none",
-                             member->group.data) == TOOL_DONE;
+            return tool_refuse("%s: locks have ended before the last message; flotilla queue peek "
+                               "needs none",
+                               member->group.data);
         }
         bool is_stuck = member->error != WIRE_ERROR_NONE || member->assigned_count == 0;
         /* Other workers wait for the held records. */
@@ -538,7 +538,7 @@ static bool read_rounds(struct member *member)
         } else if (has_held_enough || (reading->exits && !is_stuck && !member->has_pending)) {
             return true;
         } else if (reading->exits && units_monotonic_ms() >= deadline_ms) {
-            return tool_fail("%s: %s", member->group.data, obstacle_of(member)) == TOOL_DONE;
+            return tool_refuse("%s: %s", member->group.data, obstacle_of(member));
         }
         if (has_new_partition(member)) {
             (void)admin_load_metadata(admin);
@@ -585,7 +585,7 @@ bool share_consume(struct admin_client *admin, struct share_reading *reading)
                                      reading->outcome == SHARE_RELEASE};
     unsigned long long random[2];
     if (RAND_bytes((unsigned char *)random, sizeof random) != 1) {
-        return tool_fail("OpenSSL has no random numbers") == TOOL_DONE;
+        return tool_refuse("OpenSSL has no random numbers");
     }
     snprintf(member.id, sizeof member.id, "%016llx%016llx", random[0], random[1]);
     message_arena_init(&member.arena);

@@ -55,13 +55,12 @@ static bool read_rule(const struct tool_options *options, struct acl_words *word
     const char *allowed = tool_take_option(options, "--allow");
     const char *denied = tool_take_option(options, "--deny");
     if (*words->principal == 0 || (allowed == NULL) == (denied == NULL)) {
-        tool_usage("the command needs a user and either --allow or --deny, as in: alice --allow "
-                   "read --topic orders");
-        return false;
+        return tool_refuse(
+            "the command needs a user and either --allow or --deny, as in: alice --allow "
+            "read --topic orders");
     }
     if (words->count > 0 && words->acls->host.length > ACL_HOST_BYTES_MAX) {
-        tool_usage("--host is longer than %d bytes", ACL_HOST_BYTES_MAX);
-        return false;
+        return tool_refuse("--host is longer than %d bytes", ACL_HOST_BYTES_MAX);
     }
     return allowed != NULL ? acl_words_spread(words, allowed, ACL_PERMISSION_ALLOW)
                            : acl_words_spread(words, denied, ACL_PERMISSION_DENY);

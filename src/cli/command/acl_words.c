@@ -78,8 +78,7 @@ static bool read_principal(struct acl_words *words, const char *user)
     size_t length = (size_t)snprintf(words->principal, sizeof words->principal, "%s%s",
                                      has_type ? "" : PRINCIPAL_TYPE, user);
     if (length == strlen(PRINCIPAL_TYPE) || length >= sizeof words->principal) {
-        tool_usage("the name of the user is empty or too long");
-        return false;
+        return tool_refuse("the name of the user is empty or too long");
     }
     return true;
 }
@@ -107,8 +106,7 @@ bool acl_words_read(struct acl_words *words, const struct tool_options *options,
             name = options->arguments[i].value;
         }
         if (*name == 0 || strlen(name) > ACL_NAME_BYTES_MAX) {
-            tool_usage("%s takes a name of 1 to %d bytes", option, ACL_NAME_BYTES_MAX);
-            return false;
+            return tool_refuse("%s takes a name of 1 to %d bytes", option, ACL_NAME_BYTES_MAX);
         }
         acl.resource_name = wire_string_from(name);
         words->acls[words->count++] = acl;
@@ -158,10 +156,9 @@ static bool refuse_operations(const char *operation_list, const struct kind *kin
                      word_of(acl_operation_name(operation), word));
         }
     }
-    tool_usage("'%s' is no right for %s, which takes: %s%s%s", operation_list, kind->option,
-               kind->producer != 0 ? "producer, " : "", kind->consumer != 0 ? "consumer, " : "",
-               list);
-    return false;
+    return tool_refuse("'%s' is no right for %s, which takes: %s%s%s", operation_list, kind->option,
+                       kind->producer != 0 ? "producer, " : "",
+                       kind->consumer != 0 ? "consumer, " : "", list);
 }
 
 static bool names_type(const struct acl_words *words, enum acl_resource_type type)
@@ -181,14 +178,13 @@ static bool take_operation(const struct acl_words *words, const char *operation_
     bool is_consumer = strcasecmp(operation_name, "consumer") == 0;
     if (permission == ACL_PERMISSION_DENY &&
         (is_consumer || strcasecmp(operation_name, "producer") == 0)) {
-        tool_usage("--deny %s would hide the topic as well: deny %s", operation_name,
-                   is_consumer ? "read" : "write");
-        return false;
+        return tool_refuse("--deny %s would hide the topic as well: deny %s", operation_name,
+                           is_consumer ? "read" : "write");
     }
     if (is_consumer &&
         !(names_type(words, ACL_RESOURCE_TOPIC) && names_type(words, ACL_RESOURCE_GROUP))) {
-        tool_usage("a consumer needs a --topic and a --group; for one of them alone, use read");
-        return false;
+        return tool_refuse(
+            "a consumer needs a --topic and a --group; for one of them alone, use read");
     }
     unsigned found = 0;
     for (int32_t i = 0; i < words->count; i++) {
@@ -226,8 +222,8 @@ bool acl_words_spread(struct acl_words *words, const char *operation_list,
 {
     unsigned operations[ACL_RESOURCE_END] = {0};
     if (words->count == 0) {
-        tool_usage("the command needs a resource, such as --topic NAME, --group NAME or --cluster");
-        return false;
+        return tool_refuse(
+            "the command needs a resource, such as --topic NAME, --group NAME or --cluster");
     }
     if (!take_operations(words, operation_list, permission, operations)) {
         return false;

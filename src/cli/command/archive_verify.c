@@ -47,8 +47,8 @@ static bool read_range(struct admin_client *admin, const struct admin_partition 
         }
         range.start = log.start; /* retention has overtaken the cursor */
     } while (range.start > cursor.next_offset);
-    tool_fail("%s-%d: the log has become shorter", partition->topic->name, partition->index);
-    return false;
+    return tool_refuse("%s-%d: the log has become shorter", partition->topic->name,
+                       partition->index);
 }
 
 /* Returns false after a message. */
@@ -64,8 +64,7 @@ static bool choose_partitions(const struct tool_options *options, struct partiti
         const char *name = tool_positional(options, i);
         const struct admin_topic *topic = admin_find_topic(admin, wire_string_from(name));
         if (topic == NULL) {
-            tool_fail("there is no topic %s", tool_shown(name));
-            return false;
+            return tool_refuse("there is no topic %s", tool_shown(name));
         }
         partition_set_add_topic(admin, partitions, topic);
     }

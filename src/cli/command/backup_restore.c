@@ -23,7 +23,7 @@ static bool read_configs(const struct tool_options *options, struct restore_wish
     for (int cursor = 0; (pair = tool_next_value(options, "--config", &cursor)) != NULL;) {
         size_t length = strcspn(pair, "=");
         if (length == 0 || pair[length] == '\0') {
-            return tool_usage("--config: '%s' is not KEY=VALUE", pair) == TOOL_DONE;
+            return tool_refuse("--config: '%s' is not KEY=VALUE", pair);
         }
         wishes->configs[wishes->config_count++] = (struct config_change){
             admin_copy_string(admin, (struct wire_string){pair, (int32_t)length}),
@@ -42,13 +42,13 @@ static bool read_wishes(const struct tool_options *options, struct restore_wishe
                                       .skips_acls = tool_has_flag(options, "--without-acls"),
                                       .is_dry_run = tool_has_flag(options, "--dry-run")};
     if (!tool_has_flag(options, "--from")) {
-        return tool_usage("backup restore needs the archive: --from URL") == TOOL_DONE;
+        return tool_refuse("backup restore needs the archive: --from URL");
     }
     if (wishes->topic == NULL && (wishes->new_name != NULL || wishes->wants_groups)) {
-        return tool_usage("--as and --with-groups need --topic") == TOOL_DONE;
+        return tool_refuse("--as and --with-groups need --topic");
     }
     if (expired != NULL && strcmp(expired, "keep") != 0 && strcmp(expired, "delete") != 0) {
-        return tool_usage("--expired takes keep or delete, not '%s'", expired) == TOOL_DONE;
+        return tool_refuse("--expired takes keep or delete, not '%s'", expired);
     }
     if (expired != NULL) {
         wishes->expiry =

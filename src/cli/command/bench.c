@@ -184,9 +184,9 @@ static bool measure(struct bench *bench, rd_kafka_type_t type, const char *const
     rd_kafka_topic_destroy(topic);
     rd_kafka_destroy(client);
     if (!goes_on(bench)) {
-        tool_fail("%s: %s", bench->topic,
-                  progress_is_interrupted() ? "interrupted" : tool_error_text(bench->error));
-        return false;
+        return tool_refuse("%s: %s", bench->topic,
+                           progress_is_interrupted() ? "interrupted"
+                                                     : tool_error_text(bench->error));
     }
     return true;
 }

@@ -41,8 +41,7 @@ static bool add_broker(struct plan *plan, int64_t broker)
         return true;
     }
     if (plan->broker_count == BROKERS_MAX) {
-        tool_usage("--for: more than %d brokers", BROKERS_MAX);
-        return false;
+        return tool_refuse("--for: more than %d brokers", BROKERS_MAX);
     }
     memmove(&plan->brokers[position + 1], &plan->brokers[position],
             (size_t)(plan->broker_count - position) * sizeof plan->brokers[0]);
@@ -70,8 +69,7 @@ static bool find_brokers(struct plan *plan)
 {
     DIR *directory = opendir(plan->directory);
     if (directory == NULL) {
-        tool_fail("%s: %s", plan->directory, strerror(errno));
-        return false;
+        return tool_refuse("%s: %s", plan->directory, strerror(errno));
     }
     bool good = true;
     for (struct dirent *entry = readdir(directory); entry != NULL && good;
@@ -109,13 +107,12 @@ static bool settle_cluster(struct plan *plan, const struct certificate_authority
 {
     bool is_said = certificate_authority_cluster(ca, plan->cluster_text, sizeof plan->cluster_text);
     if (plan->cluster == NULL && !is_said) {
-        tool_usage("the authority in %s does not name its cluster: add --cluster", plan->directory);
-        return false;
+        return tool_refuse("the authority in %s does not name its cluster: add --cluster",
+                           plan->directory);
     }
     if (plan->cluster != NULL && is_said && strcmp(plan->cluster, plan->cluster_text) != 0) {
-        tool_fail("the authority in %s belongs to cluster %s, not to %s", plan->directory,
-                  plan->cluster_text, plan->cluster);
-        return false;
+        return tool_refuse("the authority in %s belongs to cluster %s, not to %s", plan->directory,
+                           plan->cluster_text, plan->cluster);
     }
     plan->request.cluster = plan->cluster != NULL ? plan->cluster : plan->cluster_text;
     return true;

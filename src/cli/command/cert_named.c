@@ -49,13 +49,12 @@ static bool take_ca(struct certificate_authority *ca, const struct certificate_r
                certificate_authority_outlive(ca, request, is_renewed);
     }
     if (request->use == CERTIFICATE_LISTENER) {
-        tool_fail("%s has no authority yet: run flotilla cert --directory %s --cluster NAME first",
-                  ca->directory, ca->directory);
-        return false;
+        return tool_refuse(
+            "%s has no authority yet: run flotilla cert --directory %s --cluster NAME first",
+            ca->directory, ca->directory);
     }
     if (mkdir(ca->directory, 0700) != 0 && errno != EEXIST) {
-        tool_fail("%s: %s", ca->directory, strerror(errno));
-        return false;
+        return tool_refuse("%s: %s", ca->directory, strerror(errno));
     }
     return certificate_authority_make(ca, request);
 }

@@ -51,8 +51,7 @@ bool certificate_check_free(const char *directory, const struct certificate_requ
     char path[CERTIFICATE_PATH_BYTES_MAX];
     if (access(certificate_path(path, directory, request, ".pem"), F_OK) == 0 ||
         access(certificate_path(path, directory, request, ".key"), F_OK) == 0) {
-        tool_fail("%s exists already; use --renew to renew certificates", path);
-        return false;
+        return tool_refuse("%s exists already; use --renew to renew certificates", path);
     }
     return true;
 }
@@ -63,9 +62,8 @@ static bool write_new(const char *path, X509 *certificate, EVP_PKEY *key)
     int descriptor =
         open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, key != NULL ? 0600 : 0644);
     if (descriptor < 0) {
-        tool_fail("%s: %s%s", path, strerror(errno),
-                  errno == EEXIST ? "; use --renew to renew certificates" : "");
-        return false;
+        return tool_refuse("%s: %s%s", path, strerror(errno),
+                           errno == EEXIST ? "; use --renew to renew certificates" : "");
     }
     FILE *file = fdopen(descriptor, "w");
     bool good = key != NULL ? PEM_write_PrivateKey(file, key, NULL, NULL, 0, NULL, NULL) == 1
@@ -88,8 +86,7 @@ static bool write_certificate_over(const char *path, X509 *certificate)
         return false;
     }
     if (rename(beside, path) != 0) {
-        tool_fail("%s: %s", path, strerror(errno));
-        return false;
+        return tool_refuse("%s: %s", path, strerror(errno));
     }
     return true;
 }
@@ -215,8 +212,8 @@ bool certificate_authority_load(struct certificate_authority *ca)
     }
     ca->key = read_pem(certificate_authority_path(path, ca, ".key"), true, false);
     if (ca->key != NULL && X509_check_private_key(ca->certificate, ca->key) != 1) {
-        tool_fail("%s: the key does not belong to %s.pem in the same directory", path, ca->stem);
-        return false;
+        return tool_refuse("%s: the key does not belong to %s.pem in the same directory", path,
+                           ca->stem);
     }
     return ca->key != NULL;
 }
@@ -240,9 +237,8 @@ static bool renew_ca(struct certificate_authority *ca, int64_t days)
     if (X509_NAME_cmp(X509_get_subject_name(renewed), X509_get_subject_name(ca->certificate)) !=
         0) {
         X509_free(renewed);
-        tool_fail("%s was not made by this tool: renew it with the one that made it",
-                  certificate_authority_path(path, ca, ".pem"));
-        return false;
+        return tool_refuse("%s was not made by this tool: renew it with the one that made it",
+                           certificate_authority_path(path, ca, ".pem"));
     }
     X509_free(ca->certificate);
     ca->certificate = renewed;

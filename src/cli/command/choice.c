@@ -64,9 +64,8 @@ static bool mark_matches(const struct admin_client *admin, const char *pattern, 
     }
     regfree(&expression);
     if (!is_any && !tool_has_flag(admin->options, "--if-exists")) {
-        tool_fail("no topic matches '%s'; a pattern covers the whole name, as in 'logs.*'",
-                  pattern);
-        return false;
+        return tool_refuse("no topic matches '%s'; a pattern covers the whole name, as in 'logs.*'",
+                           pattern);
     }
     return true;
 }
@@ -116,9 +115,8 @@ static bool add_partitions(struct admin_client *admin, const struct admin_topic 
             return false;
         }
         if (index >= topic->partition_count) {
-            tool_fail("%s: partition %lld does not exist: the topic has %d", topic->name,
-                      (long long)index, topic->partition_count);
-            return false;
+            return tool_refuse("%s: partition %lld does not exist: the topic has %d", topic->name,
+                               (long long)index, topic->partition_count);
         }
         partition_set_add(admin, partitions, &topic->partitions[index]);
     }
@@ -190,10 +188,9 @@ bool choice_read_position(const struct tool_options *options, const char *option
     }
     position->kind = POSITION_TIME;
     if (!units_parse_time(text, units_now_ms(), &position->number)) {
-        tool_usage(
+        return tool_refuse(
             "%s: '%s' is not a number, beginning, end, or a time such as 1h or 2026-03-01T14:30",
             option, text);
-        return false;
     }
     return true;
 }
@@ -229,9 +226,9 @@ bool choice_check_targets(const struct targets *targets)
         long long start = targets->ranges[i].start;
         long long end = targets->ranges[i].end;
         if (target < start || target > end) {
-            tool_fail("%s-%d has the offsets from %lld to %lld, not %lld; nothing was changed",
-                      at->topic->name, at->index, start, end, target);
-            return false;
+            return tool_refuse(
+                "%s-%d has the offsets from %lld to %lld, not %lld; nothing was changed",
+                at->topic->name, at->index, start, end, target);
         }
     }
     return true;

@@ -220,8 +220,7 @@ static bool take_lost(const char *text, struct recovery *recovery)
     char copy[LIST_BYTES_MAX];
     char *rest = copy;
     if (strlen(text) >= sizeof copy) {
-        tool_usage("--lost takes at most %d brokers", LOST_BROKERS_MAX);
-        return false;
+        return tool_refuse("--lost takes at most %d brokers", LOST_BROKERS_MAX);
     }
     snprintf(copy, sizeof copy, "%s", text);
     for (const char *word = strsep(&rest, ","); word != NULL; word = strsep(&rest, ",")) {
@@ -230,8 +229,7 @@ static bool take_lost(const char *text, struct recovery *recovery)
             return false;
         }
         if (count == LOST_BROKERS_MAX) {
-            tool_usage("--lost takes at most %d brokers", LOST_BROKERS_MAX);
-            return false;
+            return tool_refuse("--lost takes at most %d brokers", LOST_BROKERS_MAX);
         }
         size_t at = count++;
         for (; at > 0 && ids[at - 1] > id; at--) {

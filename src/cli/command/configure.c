@@ -51,8 +51,7 @@ static bool read_arguments(const struct tool_options *options, struct configurat
     while ((pair = tool_next_value(options, NULL, &cursor)) != NULL) {
         const char *equals = strchr(pair, '=');
         if (equals == NULL || equals == pair) {
-            tool_usage("'%s' is not KEY=VALUE", pair);
-            return false;
+            return tool_refuse("'%s' is not KEY=VALUE", pair);
         }
         const char *name =
             admin_copy_string(options->admin, (struct wire_string){pair, (int32_t)(equals - pair)});
@@ -66,9 +65,8 @@ static bool read_arguments(const struct tool_options *options, struct configurat
         add_change(configuration, configuration->deletions.items[i], NULL);
     }
     if (configuration->count == 0) {
-        tool_usage("%s configure needs KEY=VALUE or --delete KEY",
-                   noun_of(configuration, "cluster"));
-        return false;
+        return tool_refuse("%s configure needs KEY=VALUE or --delete KEY",
+                           noun_of(configuration, "cluster"));
     }
     return true;
 }

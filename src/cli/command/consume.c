@@ -171,8 +171,7 @@ static bool read_filters(const struct tool_options *options, struct consumption 
     consumption->wanted_text = (struct message_bytes){text, text != NULL ? strlen(text) : 0};
     if (!message_decode(&consumption->wanted_key, consumption->format.key_encoding,
                         &options->admin->arena)) {
-        tool_usage("--key does not fit --key-encoding");
-        return false;
+        return tool_refuse("--key does not fit --key-encoding");
     }
     return tool_check_once(options, "--key --contains") &&
            tool_check_exclusive(options, "--group --key") &&

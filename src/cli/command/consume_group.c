@@ -78,8 +78,7 @@ static bool take(struct membership *membership, const rd_kafka_message_t *messag
     rd_kafka_resp_err_t error =
         rd_kafka_offset_store(message->rkt, message->partition, message->offset);
     if (error != RD_KAFKA_RESP_ERR_NO_ERROR && error != RD_KAFKA_RESP_ERR__STATE) {
-        tool_fail("partition %d: %s", message->partition, tool_error_text(error));
-        return false;
+        return tool_refuse("partition %d: %s", message->partition, tool_error_text(error));
     }
     return true; /* __STATE: another member has the partition now, and prints the message again */
 }

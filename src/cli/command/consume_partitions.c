@@ -115,9 +115,8 @@ static bool start(struct reading *reading, struct range *range)
         rd_kafka_consume_start_queue(range->topic, partition->index,
                                      is_at_start ? RD_KAFKA_OFFSET_BEGINNING : range->from,
                                      reading->queue) != 0) {
-        tool_fail("%s-%d: %s", partition->topic->name, partition->index,
-                  tool_error_text(rd_kafka_last_error()));
-        return false;
+        return tool_refuse("%s-%d: %s", partition->topic->name, partition->index,
+                           tool_error_text(rd_kafka_last_error()));
     }
     range->is_running = true;
     reading->running_count++;

@@ -32,18 +32,18 @@ bool consume_check_share(const struct tool_options *options)
     const char *group = tool_take_option(options, "--share");
     if (group == NULL) {
         return !tool_has_flag(options, "--acknowledge") ||
-               tool_usage("--acknowledge needs --share") == TOOL_DONE;
+               tool_refuse("--acknowledge needs --share");
     }
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         if (tool_has_flag(options, others[i])) {
-            return tool_usage("%s does not go with --share: the queue chooses the messages",
-                              others[i]) == TOOL_DONE;
+            return tool_refuse("%s does not go with --share: the queue chooses the messages",
+                               others[i]);
         }
     }
     if (outcome_of(options) == SHARE_GAP) {
-        return tool_usage("--acknowledge takes accept, release or reject") == TOOL_DONE;
+        return tool_refuse("--acknowledge takes accept, release or reject");
     }
-    return *group != 0 || tool_usage("--share needs the name of a share group") == TOOL_DONE;
+    return *group != 0 || tool_refuse("--share needs the name of a share group");
 }
 
 static bool print(void *context, const struct message *message)

@@ -244,9 +244,8 @@ static bool check_all_exist(struct admin_client *admin, struct groups *groups)
     }
     for (size_t i = 0; i < groups->count; i++) {
         if (member_is(groups->items[i].document, "state", "Dead")) {
-            tool_fail("%s: there is no such group; nothing was deleted",
-                      groups->items[i].name.data);
-            return false;
+            return tool_refuse("%s: there is no such group; nothing was deleted",
+                               groups->items[i].name.data);
         }
     }
     return true;

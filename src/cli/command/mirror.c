@@ -192,9 +192,8 @@ static bool find_mirrors(struct admin_client *admin, const struct mirror_choice 
         }
         if (origin_of(admin, mirrors, topic) == NULL) {
             int16_t error = mirrors->configs[topic - admin->topics].error;
-            tool_fail("%s: %s", topic->name,
-                      error != 0 ? admin_error_text(error) : "this is no mirror topic");
-            return false;
+            return tool_refuse("%s: %s", topic->name,
+                               error != 0 ? admin_error_text(error) : "this is no mirror topic");
         }
     }
     return true;

@@ -258,8 +258,7 @@ static bool read_words(struct production *production)
                                 &production->value_encoding) ||
         !message_parse_encoding(tool_take_option(options, "--key-encoding"),
                                 &production->key_encoding)) {
-        tool_usage("--encoding and --key-encoding take text, hex or base64");
-        return false;
+        return tool_refuse("--encoding and --key-encoding take text, hex or base64");
     }
     return true;
 }

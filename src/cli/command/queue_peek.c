@@ -252,7 +252,7 @@ static bool peek_letters(struct peek *peek, const char *queue)
     struct redrive_host host = redrive_client_host(&peek->client);
     struct redrive_result result;
     host.show = show_letter;
-    return redrive_run(&host, &order, &result) || tool_fail("%s", result.problem) == TOOL_DONE;
+    return redrive_run(&host, &order, &result) || tool_refuse("%s", result.problem);
 }
 
 /* ---- The command ---- */

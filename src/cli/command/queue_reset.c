@@ -41,7 +41,7 @@ static bool choose(struct admin_client *admin, struct group *queue, struct choic
     groups_add_partitions(admin, json_object_get(queue->document, "partitions"),
                           &choice->partitions);
     return choice->partitions.count > 0 ||
-           tool_fail("%s reads no topic; nothing was changed", queue->name.data) == TOOL_DONE;
+           tool_refuse("%s reads no topic; nothing was changed", queue->name.data);
 }
 
 static int reset(struct admin_client *admin, struct group *queue, struct position position)

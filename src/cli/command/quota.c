@@ -99,11 +99,10 @@ static bool parse_value(enum cluster_quota_key key, const char *text, double *va
     }
     bool is_in_range = *value <= VALUE_MAX && (quotas[key].is_bytes ? *value >= 1 : *value > 0);
     if (!is_in_range || (*rest != 0 && strcmp(rest, quotas[key].unit) != 0)) {
-        tool_usage("%s takes %s, not '%s'", quotas[key].option,
-                   quotas[key].is_bytes ? "bytes a second, such as 500kB or 10MiB"
-                                        : "a number above 0",
-                   text);
-        return false;
+        return tool_refuse("%s takes %s, not '%s'", quotas[key].option,
+                           quotas[key].is_bytes ? "bytes a second, such as 500kB or 10MiB"
+                                                : "a number above 0",
+                           text);
     }
     if (quotas[key].is_bytes) {
         *value = (double)(int64_t)*value; /* brokers take whole bytes */

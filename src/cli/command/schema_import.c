@@ -89,8 +89,7 @@ static bool is_excluded(const struct import *import, const char *name)
 
 static bool fail(const struct side *side, const char *object)
 {
-    tool_fail("%s, %s: %s", side->name, object, side->registry.error);
-    return false;
+    return tool_refuse("%s, %s: %s", side->name, object, side->registry.error);
 }
 
 __attribute__((format(printf, 2, 3))) static void refuse(struct import *import, const char *format,
@@ -146,8 +145,8 @@ static bool reserve_ids(struct import *import)
         return true;
     }
     if (id >= INT32_MAX) {
-        tool_fail("the source has given the id %lld, which leaves none for new schemas", id);
-        return false;
+        return tool_refuse("the source has given the id %lld, which leaves none for new schemas",
+                           id);
     }
     json_t *body = json_pack("{sI}", "maxId", id);
     json_t *state = import->is_dry ? json_object()

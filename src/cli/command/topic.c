@@ -67,8 +67,7 @@ static bool add_configs(struct admin_client *admin, struct topic_settings *topic
         }
         if (equals == NULL || equals == pair ||
             memchr(pair, ',', (size_t)(equals - pair)) != NULL || next == equals) {
-            tool_usage("--config: '%s' is not KEY=VALUE", pair);
-            return false;
+            return tool_refuse("--config: '%s' is not KEY=VALUE", pair);
         }
         const char *end = next != NULL ? next : pair + strlen(pair);
         const char *value =

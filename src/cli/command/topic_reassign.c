@@ -157,15 +157,13 @@ static bool resize(struct admin_client *admin, const char *topic,
         const struct admin_partition *now =
             admin_find_partition(admin, wire_string_from(topic), partitions[i].partition_index);
         if (now == NULL || now->replicas.count < 1 || now->replicas.count > REPLICAS_MAX) {
-            tool_fail("%s-%d: %s", topic, partitions[i].partition_index,
-                      now == NULL ? "there is no such partition"
-                                  : "name the brokers by --replicas");
-            return false;
+            return tool_refuse("%s-%d: %s", topic, partitions[i].partition_index,
+                               now == NULL ? "there is no such partition"
+                                           : "name the brokers by --replicas");
         }
         if (factor > now->replicas.count && factor > admin->broker_count) {
-            tool_fail("%d replicas need as many running brokers, and the cluster has %d", factor,
-                      admin->broker_count);
-            return false;
+            return tool_refuse("%d replicas need as many running brokers, and the cluster has %d",
+                               factor, admin->broker_count);
         }
         struct planned_partition plan = {.replica_count = now->replicas.count};
         memcpy(plan.replicas, now->replicas.ids,
@@ -248,18 +246,16 @@ static bool read_request(const struct tool_options *options, struct reassign_req
     request->is_cancel = tool_has_flag(options, "--cancel");
     bool has_target = replicas != NULL || tool_has_flag(options, "--replication-factor");
     if (request->topic == NULL || request->is_cancel == has_target) {
-        tool_usage(
+        return tool_refuse(
             "topic reassign needs a topic, and --replicas, --replication-factor, --cancel or "
             "--list");
-        return false;
     }
     if (!tool_take_number(options, "--partition", 0, 99999, &request->partition) ||
         (replicas != NULL && !read_brokers(request, replicas))) {
         return false;
     }
     if (replicas != NULL && request->broker_count == 0) {
-        tool_usage("--replicas names no broker");
-        return false;
+        return tool_refuse("--replicas names no broker");
     }
     request->replication_factor = request->broker_count;
     return tool_take_number(options, "--replication-factor", 1,

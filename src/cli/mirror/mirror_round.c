@@ -222,14 +222,12 @@ bool mirror_catch_up(struct mirror *mirror, bool needs_cut)
         if (moved_ms == 0 || (!has_ends && mirror->copied_offsets + mirror->cleared_gaps > work)) {
             moved_ms = units_monotonic_ms();
         } else if (units_monotonic_ms() - moved_ms > mirror->target->options->timeout_ms) {
-            tool_fail("the mirror has not caught up: %s", obstacle_of(mirror, has_ends));
-            return false;
+            return tool_refuse("the mirror has not caught up: %s", obstacle_of(mirror, has_ends));
         } else {
             progress_pause((int)mirror->retry_ms);
         }
         if (progress_is_interrupted()) {
-            tool_fail("interrupted before the mirror had caught up");
-            return false;
+            return tool_refuse("interrupted before the mirror had caught up");
         }
     }
     if (mirror->topic_count + mirror->promoted_count == 0 && !mirror->has_failed) {

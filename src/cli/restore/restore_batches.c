@@ -42,8 +42,7 @@ bool restore_open_batches(const struct backup_download *download, int64_t offset
                           struct restore_batches *batches)
 {
     if (download->fault != NULL) {
-        tool_fail("cannot read %s: %s", download->request.key, download->fault);
-        return false;
+        return tool_refuse("cannot read %s: %s", download->request.key, download->fault);
     }
     const uint8_t *data = download->request.body->data;
     *batches = (struct restore_batches){data, data + download->object.batch_bytes,
@@ -57,7 +56,7 @@ bool restore_walk(struct restore *restore, const manifest_partition *partition,
 {
     struct backup_downloads *downloads = backup_downloads_new(restore->store, restore->backup);
     const struct backup_download *download;
-    struct restore_batches batches;
+    struct restore_batches batches = {0};
     struct wire_batch batch;
     int64_t offset = 0;
     backup_downloads_add(downloads, partition, partition->start_offset);

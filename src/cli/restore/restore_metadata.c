@@ -37,8 +37,8 @@ static bool check_authorization(struct admin_client *admin)
     int status = acl_request_describe(admin, &filter, found);
     acl_table_free(found);
     return status == TOOL_DONE ||
-           tool_fail("the backup has ACLs, which need a cluster with authorization: "
-                     "--without-acls leaves them out; nothing was changed") == TOOL_DONE;
+           tool_refuse("the backup has ACLs, which need a cluster with authorization: "
+                       "--without-acls leaves them out; nothing was changed");
 }
 
 bool restore_check_user(struct restore *restore)
@@ -52,9 +52,9 @@ bool restore_check_user(struct restore *restore)
     }
     return response.is_super_user
                ? check_authorization(restore->admin)
-               : tool_fail(
+               : tool_refuse(
                      "the ACLs of the backup could take away your rights: restore as first_admin "
-                     "or as one of super_users; nothing was changed") == TOOL_DONE;
+                     "or as one of super_users; nothing was changed");
 }
 
 /* Skips also in a target that is ahead of the back-up, because its shards may hold older blocks. */
@@ -66,7 +66,7 @@ bool restore_producer_ids(struct restore *restore)
         return false;
     }
     if (getentropy(&random, sizeof random) != 0) {
-        return tool_fail("the system gives no random numbers") == TOOL_DONE;
+        return tool_refuse("the system gives no random numbers");
     }
     int64_t old_id = cluster_next_producer_id(restore->old);
     int64_t next_id = response.next_producer_id;

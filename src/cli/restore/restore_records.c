@@ -307,7 +307,7 @@ static bool list_targets(struct copy *copy)
         const struct admin_topic *topic = restore_find(restore, &restore->topics[i]);
         int32_t count = (int32_t)restore->topics[i].old->partition_count;
         if (topic->partition_count < count) {
-            return tool_fail("topic %s has lost partition %d", topic->name, count - 1) == TOOL_DONE;
+            return tool_refuse("topic %s has lost partition %d", topic->name, count - 1);
         }
         for (int32_t index = 0; index < count; index++) {
             partition_set_add(copy->admin, &copy->targets, &topic->partitions[index]);
@@ -402,9 +402,9 @@ static bool append_ends(struct copy *copy)
         struct mirror_append append = next_append(&copy->partitions[i]);
         append.to_offset = old->end_offset;
         if (range->start > old->start_offset) {
-            return tool_fail(
-                       "%s has lost restored records: delete the topic, and repeat the restore",
-                       append.partition->topic->name) == TOOL_DONE;
+            return tool_refuse(
+                "%s has lost restored records: delete the topic, and repeat the restore",
+                append.partition->topic->name);
         }
         is_good = (range->end == old->end_offset && range->start == old->start_offset) ||
                   mirror_append(copy->admin, &append, range);

@@ -78,8 +78,8 @@ bool restore_check_retention(struct restore *restore, enum restore_expiry expiry
         is_any = is_any || is_old || is_large;
     }
     if (is_any && expiry == RESTORE_EXPIRY_STOPS) {
-        return tool_fail("add --expired keep to lift these limits, or --expired delete to let "
-                         "retention run") == TOOL_DONE;
+        return tool_refuse("add --expired keep to lift these limits, or --expired delete to let "
+                           "retention run");
     }
     return all != NULL;
 }

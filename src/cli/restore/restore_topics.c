@@ -18,8 +18,7 @@
 
 bool restore_is_done(const struct restore *restore, const char *subject, int16_t error)
 {
-    return error == WIRE_ERROR_NONE ||
-           tool_fail("%s: %s", subject, restore->admin->error) == TOOL_DONE;
+    return error == WIRE_ERROR_NONE || tool_refuse("%s: %s", subject, restore->admin->error);
 }
 
 const struct admin_topic *restore_find(const struct restore *restore,
@@ -96,8 +95,7 @@ static bool add_topic(struct restore *restore, const struct cluster_topic *old, 
         listed += restore_old_partition(restore, old, i) != NULL;
     }
     if (listed < old->partition_count) {
-        return listed == 0 ||
-               tool_fail("the backup lacks partitions of topic %s", old->name) == TOOL_DONE;
+        return listed == 0 || tool_refuse("the backup lacks partitions of topic %s", old->name);
     }
     struct restored_topic *topic = &restore->topics[restore->topic_count++];
     *topic = (struct restored_topic){.old = old, .name = name};
@@ -135,10 +133,11 @@ static bool check_delay_target(const struct restore *restore, const struct resto
         admin_find_topic(restore->admin, wire_string_from(target)) == NULL) {
         return true;
     }
-    return tool_fail("%s would forward all messages that waited at the time of the backup, and %s "
-                     "may have them already: confirm that with --config delay.target=%s, or "
-                     "restore a copy that forwards nothing with --as",
-                     topic->name, target, target) == TOOL_DONE;
+    return tool_refuse(
+        "%s would forward all messages that waited at the time of the backup, and %s "
+        "may have them already: confirm that with --config delay.target=%s, or "
+        "restore a copy that forwards nothing with --as",
+        topic->name, target, target);
 }
 
 static bool check_cluster(struct restore *restore, const struct config_values *configs)
@@ -175,7 +174,7 @@ bool restore_choose_topics(struct restore *restore, const char *name, const char
         }
     }
     if (name != NULL && restore->topic_count == 0) {
-        return tool_fail("the backup has no topic %s", name) == TOOL_DONE;
+        return tool_refuse("the backup has no topic %s", name);
     }
     const struct config_values *configs = restore_read_configs(restore);
     return configs != NULL && check_cluster(restore, configs) &&
@@ -217,17 +216,17 @@ static bool adjust(struct restore *restore, const struct restored_topic *topic)
     int64_t wanted = restore->wishes->replication_factor;
     int32_t replicas = restore_find(restore, topic)->partitions->replicas.count;
     if (wanted > 0 && wanted != replicas) {
-        return tool_fail("%s: an earlier run has given it the replication factor %d: delete the "
-                         "topic, or leave --replication-factor out",
-                         topic->name, replicas) == TOOL_DONE;
+        return tool_refuse("%s: an earlier run has given it the replication factor %d: delete the "
+                           "topic, or leave --replication-factor out",
+                           topic->name, replicas);
     }
     const struct topic_settings wished = restore_wished_configs(restore, topic);
     for (int32_t i = 0; topic->is_tiered && i < wished.config_count; i++) {
         if (strcmp(wished.configs[i].name, "remote.storage.enable") == 0 &&
             strcasecmp(wished.configs[i].value, "true") != 0) {
-            return tool_fail("%s: an earlier run has tiered it, and its remote records would be "
-                             "lost: delete the topic first",
-                             topic->name) == TOOL_DONE;
+            return tool_refuse("%s: an earlier run has tiered it, and its remote records would be "
+                               "lost: delete the topic first",
+                               topic->name);
         }
     }
     return wished.config_count == 0 ||
@@ -270,8 +269,7 @@ bool restore_await_topics(struct restore *restore)
             return true;
         }
         if (!admin_refresh(admin, deadline_ms)) {
-            return tool_fail("the cluster does not show topic %s", restore->topics[known].name) ==
-                   TOOL_DONE;
+            return tool_refuse("the cluster does not show topic %s", restore->topics[known].name);
         }
     }
     return false;

@@ -136,8 +136,7 @@ bool profile_save(const json_t *document)
 {
     char path[PATH_MAX];
     if (!find_path(path)) {
-        tool_fail("profiles need a home: set HOME or XDG_CONFIG_HOME");
-        return false;
+        return tool_refuse("profiles need a home: set HOME or XDG_CONFIG_HOME");
     }
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = 0;

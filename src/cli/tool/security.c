@@ -62,8 +62,7 @@ static const char *settle(struct security *security)
 static bool check_readable(const char *option, const char *path)
 {
     if (path != NULL && access(path, R_OK) != 0) {
-        tool_usage("%s %s: %s", option, path, strerror(errno));
-        return false;
+        return tool_refuse("%s %s: %s", option, path, strerror(errno));
     }
     return true;
 }
@@ -105,8 +104,7 @@ bool security_prepare(struct security *security)
 {
     const char *problem = settle(security);
     if (problem != NULL) {
-        tool_usage("%s", problem);
-        return false;
+        return tool_refuse("%s", problem);
     }
     return check_readable("--tls-ca", security->tls_ca) &&
            check_readable("--tls-certificate", security->tls_certificate) &&

@@ -136,8 +136,8 @@ static bool read_flag(const char *const values[SHARED_COUNT], enum shared_option
     const char *value = values[option] != NULL ? values[option] : "false";
     *flag = strcmp(value, "true") == 0;
     if (!*flag && strcmp(value, "false") != 0) {
-        tool_usage("%s takes true or false, not '%s'", shared_options_variable(option), value);
-        return false;
+        return tool_refuse("%s takes true or false, not '%s'", shared_options_variable(option),
+                           value);
     }
     return true;
 }
@@ -168,8 +168,7 @@ static bool read_command_config(const char *values[SHARED_COUNT], struct securit
     }
     if (values[SHARED_BROKERS] == NULL && values[SHARED_ADMIN] == NULL &&
         values[SHARED_REGISTRY] == NULL) {
-        tool_usage("%s has no bootstrap.servers: add --brokers", path);
-        return false;
+        return tool_refuse("%s has no bootstrap.servers: add --brokers", path);
     }
     return true;
 }
@@ -182,8 +181,7 @@ static bool read_output(const char *form, struct tool_options *options)
     options->json = strcmp(form, "json") == 0;
     options->prefers_tables = strcmp(form, "table") == 0;
     if (!options->json && !options->prefers_tables && strcmp(form, "text") != 0) {
-        tool_usage("-o takes json, not '%s'; the other forms are table and text", form);
-        return false;
+        return tool_refuse("-o takes json, not '%s'; the other forms are table and text", form);
     }
     return true;
 }
@@ -199,8 +197,7 @@ static bool read_partitioner(const char *name, enum partitioner *partitioner)
             return true;
         }
     }
-    tool_usage("--partitioner takes crc32 or murmur2, not '%s'", name);
-    return false;
+    return tool_refuse("--partitioner takes crc32 or murmur2, not '%s'", name);
 }
 
 bool shared_options_take(struct tool_options *options, bool uses_profiles)
@@ -254,8 +251,7 @@ bool shared_options_take_other(struct tool_options *other, const struct tool_opt
         return false;
     }
     if (values[kind] == NULL) {
-        tool_usage("the profile %s has no %s", profile_name, shared_options[kind].name);
-        return false;
+        return tool_refuse("the profile %s has no %s", profile_name, shared_options[kind].name);
     }
     other->brokers = values[SHARED_BROKERS];
     other->registry_addresses = values[SHARED_REGISTRY];

@@ -69,8 +69,7 @@ bool tool_check_once(const struct tool_options *options, const char *names)
         int cursor = i + 1;
         if (name != NULL && is_in_list(name, names) &&
             tool_next_value(options, name, &cursor) != NULL) {
-            tool_usage("%s stands twice; give it once", name);
-            return false;
+            return tool_refuse("%s stands twice; give it once", name);
         }
     }
     return true;
@@ -85,8 +84,7 @@ bool tool_check_exclusive(const struct tool_options *options, const char *names)
             continue;
         }
         if (first != NULL && strcmp(first, name) != 0) {
-            tool_usage("%s does not go with %s", first, name);
-            return false;
+            return tool_refuse("%s does not go with %s", first, name);
         }
         first = name;
     }
@@ -100,9 +98,8 @@ bool tool_parse_number(const char *name, const char *text, int64_t min, int64_t 
     errno = 0;
     *number = strtoll(text, &end, 10);
     if (errno != 0 || end == text || *end != 0 || *number < min || *number > max) {
-        tool_usage("%s: '%s' is not a number from %lld to %lld", name, text, (long long)min,
-                   (long long)max);
-        return false;
+        return tool_refuse("%s: '%s' is not a number from %lld to %lld", name, text, (long long)min,
+                           (long long)max);
     }
     return true;
 }
@@ -120,9 +117,9 @@ bool tool_take_duration(const struct tool_options *options, const char *name, in
     const char *text = tool_take_option(options, name);
     if (text != NULL &&
         (!units_parse_duration(text, duration_ms) || *duration_ms < min || *duration_ms > max)) {
-        tool_usage("%s: '%s' is not a duration from %s to %s, with a unit of ms, s, m, h, d or w",
-                   name, text, units_duration(min).text, units_duration(max).text);
-        return false;
+        return tool_refuse(
+            "%s: '%s' is not a duration from %s to %s, with a unit of ms, s, m, h, d or w", name,
+            text, units_duration(min).text, units_duration(max).text);
     }
     return true;
 }
@@ -132,9 +129,8 @@ bool tool_take_size(const struct tool_options *options, const char *name, int64_
 {
     const char *text = tool_take_option(options, name);
     if (text != NULL && (!units_parse_size(text, bytes) || *bytes < min || *bytes > max)) {
-        tool_usage("%s: '%s' is not a size from %s to %s, such as 100, 4kB or 1MiB", name, text,
-                   units_size(min).text, units_size(max).text);
-        return false;
+        return tool_refuse("%s: '%s' is not a size from %s to %s, such as 100, 4kB or 1MiB", name,
+                           text, units_size(min).text, units_size(max).text);
     }
     return true;
 }
@@ -143,10 +139,10 @@ bool tool_take_time(const struct tool_options *options, const char *name, int64_
 {
     const char *text = tool_take_option(options, name);
     if (text != NULL && !units_parse_time(text, units_now_ms(), time_ms)) {
-        tool_usage("%s: '%s' is not a time; write 1h for an hour ago, 2026-03-01T14:30 (local), "
-                   "2026-03-01T14:30:00Z, or @ and the milliseconds since 1970",
-                   name, text);
-        return false;
+        return tool_refuse(
+            "%s: '%s' is not a time; write 1h for an hour ago, 2026-03-01T14:30 (local), "
+            "2026-03-01T14:30:00Z, or @ and the milliseconds since 1970",
+            name, text);
     }
     return true;
 }
@@ -178,6 +174,15 @@ int tool_usage(const char *format, ...)
     print_error(format, arguments);
     va_end(arguments);
     return TOOL_USAGE;
+}
+
+bool tool_refuse(const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    print_error(format, arguments);
+    va_end(arguments);
+    return false;
 }
 
 void tool_print_json(json_t *document)

@@ -130,6 +130,8 @@ bool tool_take_time(const struct tool_options *options, const char *name, int64_
 /* Print "flotilla: ..." on standard error and return TOOL_FAILED or TOOL_USAGE. */
 int tool_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 int tool_usage(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Prints in the same way, for a function that returns false after a message. */
+bool tool_refuse(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Prints and releases the document. */
 void tool_print_json(json_t *document);
