@@ -127,9 +127,7 @@ void admin_stop(struct admin *admin)
     for (size_t i = 0; i < PAGE_WORKERS; i++) {
         page_worker_free(admin->workers[i]);
     }
-    if (admin->blank.observer != NULL) {
-        observer_free(admin->blank.observer);
-    }
+    observer_free(admin->blank.observer);
     schema_source_free(admin->blank.schemas);
     memory_free(admin);
 }

@@ -26,14 +26,7 @@ uint64_t page_age_ms(const struct page_request *request)
 
 json_t *page_text(struct wire_string text)
 {
-    if (text.length < 0) {
-        return json_null();
-    }
-    struct arena arena;
-    arena_init(&arena, SIZE_MAX / 2);
-    json_t *value = json_string(view_text(&arena, text));
-    arena_free(&arena);
-    return value;
+    return text.length >= 0 ? view_json_text(text) : json_null();
 }
 
 json_t *page_number(int64_t number)

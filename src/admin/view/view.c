@@ -67,6 +67,15 @@ const char *view_text(struct arena *arena, struct wire_string text)
     return copy;
 }
 
+json_t *view_json_text(struct wire_string text)
+{
+    struct arena arena;
+    arena_init(&arena, SIZE_MAX / 2);
+    json_t *value = json_string(view_text(&arena, text));
+    arena_free(&arena);
+    return value;
+}
+
 /* ---- Finding ---- */
 
 void view_index(struct cluster_view *view)

@@ -22,6 +22,8 @@
 #include "broker/state/fitness.h"
 #include "wire/survey_broker.h"
 
+#include <jansson.h>
+
 /* Stands for every number that no broker has told. */
 #define UNKNOWN (-1)
 
@@ -238,6 +240,8 @@ void *view_allocate(struct cluster_view *view, size_t count, size_t size_bytes);
 /* Copies text as valid UTF-8.  Other text, or text with a zero, gets %XX for each byte that is not
  * printable ASCII. */
 const char *view_text(struct arena *arena, struct wire_string text);
+/* Returns the same as a JSON string. */
+json_t *view_json_text(struct wire_string text);
 
 /* Links the partitions to their topics and Raft group ids.  Ends step 1. */
 void view_index(struct cluster_view *view);

@@ -46,15 +46,6 @@ static json_t *fraction(double value)
                                    : json_real((double)thousandths / 1e3);
 }
 
-static json_t *clients_text(struct wire_string text)
-{
-    struct arena arena;
-    arena_init(&arena, SIZE_MAX / 2);
-    json_t *value = json_string(view_text(&arena, text));
-    arena_free(&arena);
-    return value;
-}
-
 /* Both take over the value, and return it borrowed. */
 static json_t *set(json_t *object, const char *key, json_t *value)
 {
@@ -357,7 +348,7 @@ static bool write_topic(const struct writing *writing)
             set_tiers(row, reported->size_bytes, reported->remote_bytes);
         }
         if (reported != NULL && reported->holder.length > 0) {
-            set(row, "held_by", clients_text(reported->holder));
+            set(row, "held_by", view_json_text(reported->holder));
             set(row, "held_offset", number(reported->held_offset));
         }
         set_rates(writing, row, &partition->traffic);
@@ -423,7 +414,7 @@ static json_t *group_row(const struct writing *writing, const struct view_group 
 {
     struct lag lag = filtered_view_lag(writing->filtered, group);
     json_t *row = named(group->name);
-    set(row, "state", clients_text(group->reported->state));
+    set(row, "state", view_json_text(group->reported->state));
     set(row, "coordinator", number(group->coordinator));
     set(row, "members", number(group->reported->members_count));
     set_lag(row, &lag);
@@ -510,9 +501,9 @@ static bool write_group(const struct writing *writing)
     for (int32_t i = 0; i < group->reported->members_count; i++) {
         const struct survey_broker_response_member *member = &group->reported->members[i];
         json_t *row = append(members, json_object());
-        set(row, "id", clients_text(member->id));
-        set(row, "client_id", clients_text(member->client_id));
-        set(row, "host", clients_text(member->host));
+        set(row, "id", view_json_text(member->id));
+        set(row, "client_id", view_json_text(member->client_id));
+        set(row, "host", view_json_text(member->host));
         set(row, "heard_ms", number(member->heard_ms));
     }
     json_t *rows = set(writing->document, "partitions", json_array());
