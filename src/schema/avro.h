@@ -8,6 +8,7 @@
 #define SCHEMA_AVRO_H
 
 #include "base/map.h"
+#include "base/uuid.h"
 #include "schema/format.h"
 #include "schema/json_text.h"
 
@@ -123,8 +124,8 @@ bool avro_show_time(const struct avro_logical *logical, int64_t number,
                     struct schema_output *output);
 /* Reads an int or a long from a value of json_exact.h: a whole number, or the text of a time. */
 bool avro_integer_read(const struct avro_type *type, const json_t *value, int64_t *number);
-/* Writes 16 bytes, or returns false. */
-bool avro_uuid_read(const char *text, size_t length, uint8_t *bytes);
+/* Returns false for a text of another form. */
+bool avro_uuid_read(const char *text, size_t length, struct uuid *uuid);
 /* Converts the spelling of a number.  Returns the count of bytes, or 0 when it does not fit. */
 size_t avro_decimal_read(const struct avro_type *type, const char *number,
                          uint8_t bytes[AVRO_DECIMAL_BYTES_MAX]);

@@ -160,15 +160,15 @@ static bool put_characters(struct encoder *encoder, const struct avro_type *type
 static bool put_bytes(struct encoder *encoder, const struct avro_type *type, const json_t *value)
 {
     enum avro_meaning meaning = encoder->in_default ? AVRO_PLAIN : type->logical.meaning;
-    uint8_t bytes[AVRO_DECIMAL_BYTES_MAX];
+    struct uuid uuid;
     size_t length;
     const char *text = string_of(encoder, value, &length);
     const char *number = number_of(encoder, value);
     if (meaning == AVRO_DECIMAL && number != NULL) {
         return put_decimal(encoder, type, number);
     }
-    if (meaning == AVRO_UUID && text != NULL && avro_uuid_read(text, length, bytes)) {
-        return put_raw(encoder, type, bytes, type->size_bytes);
+    if (meaning == AVRO_UUID && text != NULL && avro_uuid_read(text, length, &uuid)) {
+        return put_raw(encoder, type, uuid.bytes, type->size_bytes);
     }
     return text != NULL && put_characters(encoder, type, (const uint8_t *)text, length);
 }
@@ -183,7 +183,7 @@ static bool put_text(struct encoder *encoder, const struct avro_type *type, cons
     }
     put_string(encoder, text, length);
     return type->logical.meaning != AVRO_UUID || encoder->in_default ||
-           avro_uuid_read(text, length, uuid.bytes);
+           avro_uuid_read(text, length, &uuid);
 }
 
 static bool put_integer(struct encoder *encoder, const struct avro_type *type, const json_t *value)

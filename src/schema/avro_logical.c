@@ -63,15 +63,12 @@ struct avro_logical avro_logical_of(enum avro_kind kind, const json_t *source)
     return is_valid ? logical : (struct avro_logical){0};
 }
 
-/* Passes a text of this shape, in which 9 stands for a digit and x for a hexadecimal one. */
+/* Passes a text of this shape, in which 9 stands for a digit. */
 static bool take_shape(const char **text, const char *shape)
 {
     size_t i = 0;
     for (; shape[i] != '\0'; i++) {
-        unsigned char byte = (unsigned char)(*text)[i];
-        if (!(shape[i] == '9'   ? isdigit(byte)
-              : shape[i] == 'x' ? isxdigit(byte)
-                                : (*text)[i] == shape[i])) {
+        if (shape[i] == '9' ? !isdigit((unsigned char)(*text)[i]) : (*text)[i] != shape[i]) {
             return false;
         }
     }
@@ -180,17 +177,9 @@ size_t avro_decimal_read(const struct avro_type *type, const char *number,
     return length;
 }
 
-bool avro_uuid_read(const char *text, size_t length, uint8_t *bytes)
+bool avro_uuid_read(const char *text, size_t length, struct uuid *uuid)
 {
-    if (length != UUID_HEX_LENGTH ||
-        !take_shape(&(const char *){text}, "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx")) {
-        return false;
-    }
-    for (size_t i = 0; i < sizeof(struct uuid); i++, text += 2) {
-        text += *text == '-';
-        bytes[i] = (uint8_t)strtol((char[]){text[0], text[1], '\0'}, NULL, 16);
-    }
-    return true;
+    return length == UUID_HEX_LENGTH && uuid_parse_hex(uuid, text);
 }
 
 bool avro_show_bytes(const struct avro_logical *logical, const uint8_t *bytes, size_t length,
