@@ -31,8 +31,6 @@
 #include "wire/topic_created.h"
 #include "wire/topic_deleted.h"
 
-#include <string.h>
-
 #define FIRST_FOUNDING_ID_VERSION 5 /* of BrokerRegistered */
 
 /* Marks a record that no longer applies.  The record itself is valid, so this returns true. */
@@ -44,26 +42,14 @@ static bool refuse(struct cluster_change *change, enum wire_error error)
 
 /* ---- Brokers ---- */
 
-static bool take_text(char *text, struct wire_string from)
-{
-    if (from.length < 0 || from.length > CLUSTER_HOST_BYTES_MAX) {
-        return false;
-    }
-    text[0] = '\0';
-    if (from.length > 0) { /* an empty string may have no data */
-        memcpy(text, from.data, (size_t)from.length);
-        text[from.length] = '\0';
-    }
-    return strlen(text) == (size_t)from.length;
-}
-
 bool cluster_broker_add_endpoint(struct cluster_broker *broker, struct wire_string listener,
                                  struct wire_string host, uint16_t port)
 {
     struct cluster_endpoint endpoint = {.port = port};
     if (broker->endpoint_count == CLUSTER_ENDPOINTS_MAX || port == 0 || host.length < 1 ||
-        listener.length < 1 || listener.length > CLUSTER_LISTENER_BYTES_MAX ||
-        !take_text(endpoint.listener, listener) || !take_text(endpoint.host, host)) {
+        listener.length < 1 ||
+        !wire_string_to_text(listener, endpoint.listener, sizeof endpoint.listener) ||
+        !wire_string_to_text(host, endpoint.host, sizeof endpoint.host)) {
         return false;
     }
     broker->endpoints[broker->endpoint_count++] = endpoint;
@@ -104,8 +90,10 @@ static bool read_broker(struct cluster_broker *broker, struct uuid *cluster_id,
         .first_founded_group_id = (uint64_t)record.first_founded_group_id,
         .replicas_max = record.replicas_max,
     };
-    return take_text(broker->kafka_host, record.kafka_host) && take_endpoints(broker, &record) &&
-           take_text(broker->peer_host, record.peer_host) && take_text(broker->rack, record.rack) &&
+    return wire_string_to_text(record.kafka_host, broker->kafka_host, sizeof broker->kafka_host) &&
+           take_endpoints(broker, &record) &&
+           wire_string_to_text(record.peer_host, broker->peer_host, sizeof broker->peer_host) &&
+           wire_string_to_text(record.rack, broker->rack, sizeof broker->rack) &&
            cluster_directory_take(&broker->directory, &record.directory_id, record.first_start,
                                   record.directory_starts, record.directory_starts_count);
 }

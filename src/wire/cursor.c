@@ -171,6 +171,18 @@ bool wire_string_equal(struct wire_string string, const char *text)
     return string.length == 0 || memcmp(string.data, text, (size_t)string.length) == 0;
 }
 
+bool wire_string_to_text(struct wire_string string, char *text, size_t size)
+{
+    if (string.length < 0 || (size_t)string.length >= size) {
+        return false;
+    }
+    if (string.length > 0) { /* an empty string may have no data */
+        memcpy(text, string.data, (size_t)string.length);
+    }
+    text[string.length] = '\0';
+    return strlen(text) == (size_t)string.length;
+}
+
 struct wire_string wire_string_from(const char *text)
 {
     if (text == NULL) {

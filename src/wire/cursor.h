@@ -69,6 +69,9 @@ const uint8_t *wire_read_raw(struct wire_cursor *cursor, size_t length);
 bool wire_string_equal(struct wire_string string, const char *text);
 /* Returns a view of text without its final 0; NULL gives the null string. */
 struct wire_string wire_string_from(const char *text);
+/* Copies the string with a final 0 into text, which has size bytes.  Returns false when the string
+ * is null or too long, or has a zero byte, which would cut one name down to another. */
+bool wire_string_to_text(struct wire_string string, char *text, size_t size);
 
 /* Returns the length of a string; 0 for null. */
 static inline size_t wire_string_bytes(struct wire_string string)

@@ -82,23 +82,12 @@ static bool read_address(struct io_address *address, struct wire_bytes bytes, ui
     return true;
 }
 
-/* Refuses a zero byte, which would cut one name down to another. */
-static bool read_name(char *name, size_t name_size, struct wire_string text)
-{
-    size_t length = (size_t)text.length;
-    if (length >= name_size || memchr(text.data, '\0', length) != NULL) {
-        return false;
-    }
-    memcpy(name, text.data, length);
-    return true;
-}
-
 static bool read_client(struct client *client, const struct forward_request *forward)
 {
     *client = (struct client){.is_broker = forward->is_broker, .needs_acls = forward->needs_acls};
     return client->is_broker ||
-           (read_name(client->principal, sizeof client->principal, forward->principal) &&
-            read_name(client->listener, sizeof client->listener, forward->listener) &&
+           (wire_string_to_text(forward->principal, client->principal, sizeof client->principal) &&
+            wire_string_to_text(forward->listener, client->listener, sizeof client->listener) &&
             read_address(&client->address, forward->address, forward->port) &&
             read_address(&client->local_address, forward->local_address, forward->local_port));
 }

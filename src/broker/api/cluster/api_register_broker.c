@@ -25,8 +25,6 @@
 #include "cluster/security_plan.h"
 #include "wire/register_broker.h"
 
-#include <string.h>
-
 /* A registration takes up to three records.  Each has a write of its own, which begins anew. */
 enum step { STEP_BROKER, STEP_FEATURE_LEVELS, STEP_FIRST_ADMIN };
 
@@ -36,18 +34,6 @@ struct broker_write {
     struct cluster_broker broker;
     enum step step;
 };
-
-/* Returns false when the text does not fit. */
-static bool copy_text(char text[CLUSTER_HOST_BYTES_MAX + 1], struct wire_string string)
-{
-    if (string.length < 0 || string.length > CLUSTER_HOST_BYTES_MAX ||
-        memchr(string.data, 0, (size_t)string.length) != NULL) {
-        return false;
-    }
-    memcpy(text, string.data, (size_t)string.length);
-    text[string.length] = '\0';
-    return true;
-}
 
 static bool read_broker(const struct register_broker_request *message,
                         struct cluster_broker *broker)
@@ -63,9 +49,10 @@ static bool read_broker(const struct register_broker_request *message,
             return false;
         }
     }
-    return copy_text(broker->kafka_host, message->kafka_host) &&
-           copy_text(broker->peer_host, message->peer_host) &&
-           copy_text(broker->rack, message->rack) &&
+    return wire_string_to_text(message->kafka_host, broker->kafka_host,
+                               sizeof broker->kafka_host) &&
+           wire_string_to_text(message->peer_host, broker->peer_host, sizeof broker->peer_host) &&
+           wire_string_to_text(message->rack, broker->rack, sizeof broker->rack) &&
            cluster_directory_take(&broker->directory, &message->directory_id, message->first_start,
                                   message->directory_starts, message->directory_starts_count);
 }
