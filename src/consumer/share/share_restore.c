@@ -8,7 +8,6 @@
  */
 #include "consumer/share/share_private.h"
 #include "wire/modern_target.h"
-#include "wire/modern_target_epoch.h"
 #include "wire/share_group_current.h"
 #include "wire/share_group_epoch.h"
 #include "wire/share_group_member.h"
@@ -105,23 +104,12 @@ static bool restore_topics(struct modern_decoder *decoder)
 
 static bool restore_epochs(struct modern_decoder *decoder)
 {
-    struct modern_group *modern = decoder->modern;
     struct share_group_epoch_record epoch;
-    struct modern_target_epoch_record target;
-    if (!share_group_epoch_record_decode(
-            &epoch, MODERN_RECORD_VERSION,
-            modern_value_open(decoder, SHARE_RECORD_EPOCH, nameless)) ||
-        !modern_target_epoch_record_decode(
-            &target, MODERN_RECORD_VERSION,
-            modern_value_open(decoder, SHARE_RECORD_TARGET_EPOCH, nameless)) ||
-        epoch.epoch < MODERN_EPOCH_FIRST || target.assignment_epoch < MODERN_EPOCH_FIRST) {
-        return false;
-    }
-    modern->epoch = epoch.epoch;
-    modern->metadata_hash = (uint64_t)epoch.metadata_hash;
-    modern->target_epoch = target.assignment_epoch;
-    modern->target_ms = target.assignment_timestamp;
-    return true;
+    return share_group_epoch_record_decode(
+               &epoch, MODERN_RECORD_VERSION,
+               modern_value_open(decoder, SHARE_RECORD_EPOCH, nameless)) &&
+           modern_restore_epochs(decoder, epoch.epoch, epoch.metadata_hash,
+                                 SHARE_RECORD_TARGET_EPOCH);
 }
 
 bool share_group_restore(struct consumer_group *group)
