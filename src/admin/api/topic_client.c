@@ -147,8 +147,6 @@ static struct explanation explain(enum wire_error error)
          "The group has members. Stop its consumers first."},
         {WIRE_ERROR_NOT_LEADER_OR_FOLLOWER, MHD_HTTP_SERVICE_UNAVAILABLE,
          "The partition has no leader now."},
-        {WIRE_ERROR_UNSUPPORTED_VERSION, MHD_HTTP_SERVICE_UNAVAILABLE,
-         "The leader runs a release without a console."},
         {WIRE_ERROR_REQUEST_TIMED_OUT, MHD_HTTP_GATEWAY_TIMEOUT,
          "A broker has not answered in time. It may still carry out the request."},
     };
