@@ -71,7 +71,7 @@ CODECS = (
           enums="modern_record_type modern_member_state"),
     Codec("streams-records", "MODERN_RECORD_VERSION", "consumer/streams/streams_records.c consumer/streams/streams_topology.c",
           enums="streams_record_type"),
-    Codec("share-group-records", "SHARE_RECORD_VERSION", "consumer/share/share_records.c", enums="share_record_type"),
+    Codec("share-group-records", "MODERN_RECORD_VERSION", "consumer/share/share_records.c", enums="share_record_type"),
     Codec("transaction-snapshot", "SNAPSHOT_VERSION", "txn/snapshot.c"),
     Codec("transaction-records", "(KEY|VALUE)_VERSION", "txn/records.c", enums="txn_status"),
     Codec("registry-records", LEVEL, "registry/record.c", r"key_of|hash_\w+|\w*value_of"),
@@ -100,7 +100,8 @@ CODECS = (
           "raft_message_kind log_entry_kind replica_snapshot_status"),
 )
 # These write Kafka's formats, are the means of writing, or keep their bytes in memory.
-NO_OWN_FORMAT = ("wire/", "cli/", "base/", "consumer/modern/migration_bytes.c", "log/bytes.h", "admin/view/filtered_view.c")
+NO_OWN_FORMAT = ("wire/", "cli/", "base/", "consumer/modern/migration_bytes.c", "consumer/offsets.c", "log/bytes.h",
+                 "admin/view/filtered_view.c")
 
 WRITES_NUMBER = r"\b(wire_write_(?!raw|splice)\w+|put_uint\d+|put_big_endian|big_endian_put)\("
 WRITES = rf"{WRITES_NUMBER}|\bwire_write_raw\("
