@@ -24,13 +24,9 @@ FIGURES = PLOTTED | {
     "pause after `kill -9` of a leader, s": ("kill -9 of the leader", "s until the next acknowledgement"),
     "from the start to the first acknowledgement, s": ("a new broker", "s until the first acknowledgement"),
     "memory of a new broker, MB": ("a new broker", "MB")}
-KEYED_20, KEYED_60 = (f"{rate} MB/s of 1 KiB, linger 5 ms" for rate in (20, 60))
-CAPPED = {"64 KB batches: MB/s": ("64 KB batches", "MB/s", OURS),
-          "16 KB batches: MB/s": ("16 KB batches", "MB/s", OURS),
-          "16 KB batches, without recycling: MB/s": ("16 KB batches, no recycling", "MB/s", OURS),
+KEYED_60 = "60 MB/s of 1 KiB, linger 5 ms"
+CAPPED = {"16 KB batches: MB/s": ("16 KB batches", "MB/s", OURS),
           "16 KB batches, Kafka: MB/s": ("16 KB batches", "MB/s", "Kafka"),
-          "keyed records at 20 MB/s: p99 latency, ms": (KEYED_20, "p99 ms", OURS),
-          "keyed records at 20 MB/s, Kafka: p99 latency, ms": (KEYED_20, "p99 ms", "Kafka"),
           "keyed records at 60 MB/s: p99 latency, ms": (KEYED_60, "p99 ms", OURS),
           "keyed records at 60 MB/s, Kafka: p99 latency, ms": (KEYED_60, "p99 ms", "Kafka"),
           "keyed records at 60 MB/s: disk writes per second": (KEYED_60, "write requests/s", OURS),

@@ -413,6 +413,8 @@ ROW_NAMES += volume_rows.ROWS
 DISK_ROWS = ["lasting", "cold", "limits", *volume_rows.ROWS]  # these measure nothing on a memory disk
 GROUPS = {"summary": ["ceiling_100b", "ceiling_lz4", "ceiling_producers", "ceiling_reads", "produce_1kib", "idle",
                       "alone_1kib"],
+          "published": ["lasting_ceiling", "lasting_alone", "lasting_p99", "part_12_60mb", "part_100_20mb", "capped_12_16kb",
+                        "capped_100_16kb", "capped_part_12_60mb", "capped_part_100_60mb", "start", "idle", "failover"],
           "ceiling": [row.__name__ for row in ceiling.ROWS],
           "throughput": ["produce_100b", "produce_1kib", "produce_100_partitions"],
           "alone": ["alone_100b", "alone_1kib"],
