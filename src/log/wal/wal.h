@@ -40,7 +40,8 @@
 #define WAL_ASIDE_MAX 8 /* damaged streams that are kept for each shard */
 
 /* Replays like log_wal_replay(), for logs that no other broker could refill.  Returns
- * WAL_LOGS_MISSING also when the folder of a single log is missing. */
+ * WAL_LOGS_MISSING also when a file with live extents is missing, unless retention has removed it.
+ */
 int wal_replay_only_copies(const char *directory, const char *logs_folder, char *error,
                            size_t error_size);
 

@@ -34,6 +34,7 @@ struct target {
     const struct wal_extent *extents;
     size_t extent_count;
     bool stops_at_gaps;
+    bool is_missing;
     int result;
 };
 
@@ -140,7 +141,8 @@ static void write_target(void *item)
     uint64_t size = 0;
     const struct wal_extent *last = &target->extents[target->extent_count - 1];
     int result = io_file_open(&file, target->path, IO_OPEN_WRITE);
-    if (wal_is_lost(result)) {
+    target->is_missing = wal_is_lost(result);
+    if (target->is_missing) {
         return; /* retention removed the file, or the opening of its log will miss it */
     }
     bool is_covered =
@@ -186,6 +188,10 @@ static int write_targets(struct wal_replay *replay, const struct wal_generation 
         for (uint32_t i = 0; i < count; i++) {
             result = result < 0 ? result
                                 : wal_replay_checked(replay, targets[i].path, targets[i].result);
+            if (targets[i].is_missing && replay->needs_each_log) {
+                array_reserve(replay->missing, replay->missing_capacity, replay->missing_count + 1);
+                replay->missing[replay->missing_count++] = targets[i].extents[0];
+            }
             memory_free(targets[i].path);
         }
     }
@@ -199,29 +205,43 @@ static bool visit_log(const char *name, void *context)
     return !*has_logs;
 }
 
-/* A log leaves the stream before its folder is deleted or moved aside (log_leave_wal()).  So a
- * missing folder with live extents may come back, and would then lack them. */
-static int check_each_log_is_there(struct wal_replay *replay,
-                                   const struct wal_generation *generation)
+/* Returns true when the log's control log says that the log starts behind this segment. */
+static bool is_removed_by_retention(const struct wal_replay *replay, const struct wal_extent *file)
 {
-    int result = 0;
-    for (size_t i = 0; i < generation->extent_count && result == 0; i++) {
-        const struct wal_extent *extent = &generation->extents[i];
-        if (i > 0 && extent->log_number == extent[-1].log_number) {
-            continue;
-        }
-        char *folder = folder_of(replay, extent);
-        bool has_logs = false;
-        if (wal_is_lost(io_directory_list(folder, visit_log, &has_logs))) {
+    const struct wal_extent control_log = {.log_number = file->log_number,
+                                           .segment_base = WAL_CONTROL_LOG};
+    char *path = path_of(replay, &control_log);
+    struct buf *content = NULL;
+    bool is_removed = false;
+    if (io_path_read(path, CONTROL_LOG_BYTES_MAX, &content) == 0) {
+        struct control_log_state state;
+        is_removed = control_log_replay(content->data, content->length_bytes, &state) == 0 &&
+                     file->segment_base < state.history.first_offset;
+        control_log_state_free(&state);
+    }
+    buf_release(content);
+    memory_free(path);
+    return is_removed;
+}
+
+/* Only retention removes a file that has live extents; all else waits for log_leave_wal().  So any
+ * other missing file may come back, and would then lack them.  Call this after the replay of both
+ * generations, because the second may hold the control log's record of the new start. */
+static int check_missing_files(struct wal_replay *replay)
+{
+    for (size_t i = 0; i < replay->missing_count; i++) {
+        if (!is_removed_by_retention(replay, &replay->missing[i])) {
+            char *path = path_of(replay, &replay->missing[i]);
             snprintf(replay->error, replay->error_size,
                      "cannot replay the write-ahead stream: %s is missing; put it back, or, only "
                      "if it is lost for good, remove the file meta from the data directory",
-                     folder);
-            result = WAL_LOGS_MISSING;
+                     path);
+            memory_free(path);
+            return WAL_LOGS_MISSING;
         }
-        memory_free(folder);
     }
-    return result;
+    replay->missing_count = 0;
+    return 0;
 }
 
 /* Without this check, all files on a disk that is not mounted would pass for removed ones. */
@@ -252,10 +272,6 @@ int wal_replay_write(struct wal_replay *replay, struct wal_generation *generatio
     }
     qsort(generation->extents, generation->extent_count, sizeof generation->extents[0],
           compare_extents);
-    result = replay->needs_each_log ? check_each_log_is_there(replay, generation) : 0;
-    if (result < 0) {
-        return result;
-    }
     size_t file_count = 1;
     for (size_t i = 1; i < generation->extent_count; i++) {
         file_count += compare_files(&generation->extents[i - 1], &generation->extents[i]) != 0;
@@ -394,6 +410,7 @@ static int replay_generations(struct reading *reading)
     result = result < 0
                  ? result
                  : replay_generation(reading, reading->first_generation + 1, &first, &second);
+    result = result < 0 ? result : check_missing_files(reading->replay);
     if (result < 0 || first.extent_count == 0) {
         return result;
     }
@@ -504,6 +521,7 @@ int wal_replay_each(const char *directory, const char *logs_folder, char *error,
     for (size_t i = 0; i < replay.stream_count && result == 0; i++) {
         result = visit(&replay, &replay.streams[i]);
     }
+    memory_free(replay.missing);
     memory_free(replay.streams);
     memory_free(logs_directory);
     memory_free(folder);

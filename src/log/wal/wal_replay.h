@@ -24,7 +24,10 @@ struct wal_found {
 struct wal_replay {
     const char *directory;
     const char *logs_directory;
-    bool needs_each_log; /* see wal_replay_only_copies() */
+    bool needs_each_log;        /* see wal_replay_only_copies() */
+    struct wal_extent *missing; /* with needs_each_log: names each absent file; has no data */
+    size_t missing_count;
+    size_t missing_capacity;
     struct wal_found *streams;
     size_t stream_count;
     size_t stream_capacity;

@@ -591,18 +591,18 @@ def test_a_single_broker_goes_on_when_its_operator_accepts_the_loss(single):
     broker.wait_for_log(f"its only replica goes on from offset {EARLY},")
 
 
-def test_a_single_broker_keeps_its_wal_until_a_missing_folder_is_back(make_cluster):
+@pytest.mark.parametrize("pattern", ["100?", "100?/*.log"], ids=["folders", "segments"])
+def test_a_single_broker_keeps_its_wal_until_missing_files_are_back(make_cluster, pattern):
     cluster = make_cluster(size=1, **KEYS)
     wait_for_level(cluster.start(), NEWEST)
     broker = cluster.brokers[1]
     leave_records_in_the_wal(cluster, broker)
-    folders = [path for path in (broker.directory / "groups").iterdir() if path.name != "1"]
-    for folder in folders:
-        folder.rename(cluster.directory / folder.name)
+    paths = list((broker.directory / "groups").glob(pattern))
+    away = [path.rename(cluster.directory / f"away{number}") for number, path in enumerate(paths)]
     broker.start()
     assert broker.ended() == 2 and "is missing; put it back" in broker.log()
-    for folder in folders:
-        (cluster.directory / folder.name).rename(folder)
+    for path, place in zip(away, paths, strict=True):
+        path.rename(place)
     cluster.start()
     assert wait_for(lambda: stored_numbers(broker), "the records") == [[0, 1]]
 

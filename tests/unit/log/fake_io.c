@@ -417,19 +417,9 @@ int io_path_rename(const char *from, const char *to)
     return 0;
 }
 
-static const char *hiding_folder;
-
-void fake_hide_folders_in(const char *path)
-{
-    hiding_folder = path;
-}
-
 int io_directory_list(const char *path, bool (*visit)(const char *name, void *context),
                       void *context)
 {
-    if (hiding_folder != NULL && is_in(path, hiding_folder)) {
-        return -ENOENT;
-    }
     int result = outcome(false);
     for (size_t i = 0; result == 0 && i < disk.name_count; i++) {
         if (disk.names[i].seen != NULL && is_in(disk.names[i].path, path) &&

@@ -56,7 +56,4 @@ void fake_set_free_bytes(uint64_t bytes);   /* as io_path_free_space() reports t
 uint64_t fake_held_bytes(const char *path); /* by io_path_hold() */
 void fake_refuse_holding(int error);        /* 0: io_path_hold() works again */
 
-/* Lets the listing of every folder inside this one fail with -ENOENT; NULL: of none. */
-void fake_hide_folders_in(const char *path);
-
 #endif

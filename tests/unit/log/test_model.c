@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "log/disk_costs.h"
 #include "log/wal/wal_deferred.h"
+#include "log/wal/wal.h"
 #include "wire/batch.h"
 
 #include <errno.h>
@@ -163,7 +164,7 @@ static void wal_failed(void *owner, int result)
 static void begin_wal(void)
 {
     char error[512];
-    if (log_wal_replay("/data", "groups", error, sizeof error) != 0) {
+    if (wal_replay_only_copies("/data", "groups", error, sizeof error) != 0) {
         fail_msg("replay: %s", error);
     }
     fake_set_free_bytes(0); /* short generations */

@@ -501,15 +501,22 @@ static void test_the_generations_stay_while_the_logs_are_away(void **state)
     survive_and_end();
 }
 
-static void test_an_only_copy_waits_for_its_own_folder(void **state)
+static void test_an_only_copy_waits_for_each_of_its_files(void **state)
 {
     (void)state;
+    static const char *const paths[] = {"/data/groups/1/00000000000000000000.log",
+                                        "/data/groups/1/epochs"};
     crash_with_two_generations();
-    fake_hide_folders_in("/data/groups");
-    int result = wal_replay_only_copies("/data", "groups", shard.error, sizeof shard.error);
-    fake_hide_folders_in(NULL);
-    assert_int_equal(result, WAL_LOGS_MISSING);
-    assert_non_null(strstr(shard.error, "put it back"));
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        struct buf *content = NULL;
+        assert_int_equal(io_path_read(paths[i], SIZE_MAX, &content), 0);
+        assert_int_equal(io_path_remove(paths[i]), 0);
+        assert_int_equal(wal_replay_only_copies("/data", "groups", shard.error, sizeof shard.error),
+                         WAL_LOGS_MISSING);
+        assert_non_null(strstr(shard.error, paths[i]));
+        fake_file_put(paths[i], content->data, content->length_bytes);
+        buf_release(content);
+    }
     assert_int_equal(wal_replay_only_copies("/data", "groups", shard.error, sizeof shard.error), 0);
     start();
     survive_and_end();
@@ -683,7 +690,7 @@ int main(void)
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_replay),
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_later_creation),
         cmocka_unit_test(test_the_generations_stay_while_the_logs_are_away),
-        cmocka_unit_test(test_an_only_copy_waits_for_its_own_folder),
+        cmocka_unit_test(test_an_only_copy_waits_for_each_of_its_files),
         cmocka_unit_test(test_other_files_are_no_logs),
         cmocka_unit_test(test_a_replay_leaves_files_of_other_names_alone),
         cmocka_unit_test(test_a_replay_makes_no_record_older),
