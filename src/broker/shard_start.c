@@ -120,6 +120,7 @@ bool broker_shard_prepare(struct broker_shard *state, char *error, size_t error_
     state->leaders = leader_table_new();
     map_init(&state->partitions);
     map_init(&state->stoppable_parts);
+    list_init(&state->share_visits);
     /* Turn hooks run in this order: requests read late in a turn still reach the groups in it, and
      * what the groups did in it still leaves in it. */
     state->connections = connection_table_new(state);

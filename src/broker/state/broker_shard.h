@@ -100,6 +100,7 @@ struct broker_shard {
     size_t record_read_budget_bytes; /* left in this turn */
     struct share_shard *shares;      /* NULL until it has led a share-partition */
     struct map share_sessions;       /* opened by connections of this shard (share_session.h) */
+    struct list share_visits;        /* requests that may acquire records for a session */
     uint64_t share_sessions_opened;
     struct remote_cache *remote_cache; /* NULL until it has read from the archive */
     struct list delayed_operations;

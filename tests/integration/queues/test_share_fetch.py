@@ -1,5 +1,6 @@
 """Checks the data path of share groups: acquiring, acknowledging, retries and dead letters, also across a change of leader."""
 import base64
+import concurrent.futures
 import signal
 import time
 
@@ -126,6 +127,31 @@ def test_a_fetch_that_outlives_its_session_keeps_no_records(make_queue):
     queue.send(1)
     waiting.take("share_fetch", 2)
     assert queue.worker().take_offsets(1)[0][0] == 1
+
+
+def test_a_session_that_moves_between_shards_keeps_the_records_of_its_waiting_fetch(make_queue):
+    queue = make_queue(share_record_lock_duration_ms=3600000)
+    worker = queue.worker()
+    queue.send(1)
+    assert worker.take() == [(0, 0, 1)]
+    assert worker.acknowledge((0, 0, ACCEPT)) == 0
+    session = {"group_id": queue.name, "member_id": worker.member, "topics": worker.topics([])}
+    waiting, *others = (queue.worker().client for _ in range(5))
+    for offset in range(1, 100):
+        worker.epoch = 0
+        worker.fetch(max_records=0)
+        waiting.post("share_fetch", 2, share_session_epoch=1, max_records=1, min_bytes=1, max_wait_ms=30000, **session)
+        worker.epoch = 2
+        wait_for(lambda: worker.acknowledge() == 0, "the fetch has used its epoch")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            fetch = pool.submit(lambda: (queue.send(1), waiting.take("share_fetch", 2)))
+            while not fetch.done():
+                for client in others:
+                    assert client.ask("share_fetch", 2, share_session_epoch=0, max_records=0, **session)["error_code"] == 0
+        fetch.result()
+        worker.epoch = 0
+        worker.fetch(max_records=0)
+        assert worker.acknowledge((offset, offset, ACCEPT)) == 0
 
 
 def test_a_session_that_is_opened_again_keeps_its_records_and_leaves_its_old_connection(make_cluster):

@@ -203,10 +203,8 @@ static void gathered(struct scatter *scatter)
             scatter->deadline_ns = work->request->received_ns; /* errors do not wait */
         }
     }
-    if (has_records) {
-        share_session_release_if_ended(&work->visit);
-    }
     if (is_final || has_records) {
+        share_session_unwatch(&work->visit, has_records);
         finish(work);
         return;
     }
@@ -251,6 +249,7 @@ static void send_first_round(struct share_request *work)
     work->share.scatter.deadline_ns =
         work->request->received_ns +
         (uint64_t)(wait_ms < WAIT_MS_MAX ? wait_ms : WAIT_MS_MAX) * NS_PER_MS;
+    share_session_watch(&work->visit);
     scatter_send(&work->share.scatter, &share_first_round, gathered);
 }
 

@@ -64,6 +64,11 @@ static bool resize(struct share_session *session, uint32_t count)
 static void release_here(struct broker_shard *shard, const void *data)
 {
     const struct release *release = data;
+    list_for_each(&shard->share_visits, node)
+    {
+        struct share_visit *visit = container_of(node, struct share_visit, node);
+        visit->has_session_ended |= visit->owner == release->owner;
+    }
     share_release(shard, (struct wire_string){release->group_id, release->group_id_length},
                   release->owner);
 }
@@ -81,43 +86,17 @@ void share_session_release(struct broker_shard *shard, struct wire_string group_
     memory_free(release);
 }
 
-/* Goes from shard to shard until one has the session. */
-struct confirmation {
-    uint64_t owner;
-    uint32_t first_shard;
-    int32_t group_id_length;
-    size_t key_bytes;
-    char key[];
-};
-
-static void confirm_here(struct broker_shard *shard, const void *data)
+void share_session_watch(struct share_visit *visit)
 {
-    const struct confirmation *asked = data;
-    const struct share_session *session =
-        map_get_bytes(&shard->share_sessions, asked->key, asked->key_bytes);
-    uint32_t next = (broker_shard_id(shard) + 1) % shard_count(shard->shard);
-    if (shard->is_closing || (session != NULL && session->owner == asked->owner)) {
-        return;
-    }
-    if (next != asked->first_shard) {
-        shard_notify(shard, next, confirm_here, asked, sizeof *asked + asked->key_bytes);
-        return;
-    }
-    const char *group_id = asked->key + asked->key_bytes - asked->group_id_length;
-    share_session_release(shard, (struct wire_string){group_id, asked->group_id_length},
-                          asked->owner);
+    list_append(&visit->request->shard->share_visits, &visit->node);
 }
 
-void share_session_release_if_ended(const struct share_visit *visit)
+void share_session_unwatch(struct share_visit *visit, bool has_acquired)
 {
-    struct broker_shard *shard = visit->request->shard;
-    size_t key_bytes = (size_t)visit->key.length;
-    struct confirmation *asked = memory_allocate(sizeof *asked + key_bytes);
-    *asked = (struct confirmation){visit->owner, broker_shard_id(shard), visit->group_id.length,
-                                   key_bytes};
-    memcpy(asked->key, visit->key.data, key_bytes);
-    confirm_here(shard, asked);
-    memory_free(asked);
+    list_remove(&visit->node);
+    if (has_acquired && visit->has_session_ended) {
+        share_session_release(visit->request->shard, visit->group_id, visit->owner);
+    }
 }
 
 static void free_session(struct share_session *session)

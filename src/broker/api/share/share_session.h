@@ -55,6 +55,8 @@ struct share_visit {
     struct shard_call call;
     struct wire_string key;
     enum wire_error error;
+    struct list_node node; /* in share_visits of the shard, while watched */
+    bool has_session_ended;
 };
 
 /* For qsort() and bsearch(), also of structs that begin with a place. */
@@ -66,9 +68,10 @@ int share_place_compare(const void *left, const void *right);
 void share_session_visit(struct share_visit *visit);
 /* Releases the records of an ended session on every shard, in a later turn. */
 void share_session_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner);
-/* Does the same unless the visited session still exists.  Another connection may end a session
- * while its fetch waits, and the records that the fetch then acquires would otherwise stay locked.
- */
-void share_session_release_if_ended(const struct share_visit *visit);
+/* Call these two before and after a request acquires records.  Another connection may end a session
+ * while its fetch waits.  The records that the fetch then acquires would stay locked, so
+ * share_session_unwatch() releases them. */
+void share_session_watch(struct share_visit *visit);
+void share_session_unwatch(struct share_visit *visit, bool has_acquired);
 
 #endif
