@@ -42,7 +42,7 @@ class Load:
             answered = len(self.acknowledged) + len(self.failed)
             due = min(due + 5, answered + 200)
             burst_ends = [end for end in burst_ends if end > answered]
-            if number < due and len(burst_ends) < 4:
+            if number < due and len(burst_ends) < 5:
                 for value in range(number, due):
                     self.producer.produce(self.topic, str(value).zfill(self.digits).encode(), partition=self.partition,
                                           on_delivery=self.on_delivery)
