@@ -223,6 +223,7 @@ wire_sources = files(
   'record_reader.c',
   'record_summary.c',
   'schema_id.c',
+  'transaction_walk.c',
   'writer.c',
 )
 wire_library = static_library('wire', wire_sources, wire_generated,

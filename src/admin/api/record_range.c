@@ -9,6 +9,7 @@
 #include "base/map.h"
 #include "base/memory.h"
 #include "wire/batch.h"
+#include "wire/transaction_walk.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -84,40 +85,15 @@ static bool passes(const struct record_filter *filter, const struct wire_record 
 /* ---- Transactions ---- */
 
 /* Follows the listed transactions through the batches, as a consumer does. */
-struct transaction_walk {
-    struct record_batches *batches;
-    size_t begun_count;
-    struct map running; /* producer id -> its listed transaction */
-};
-
-static int compare_transactions(const void *left, const void *right)
-{
-    int64_t a = ((const struct fetch_response_aborted_transaction *)left)->first_offset;
-    int64_t b = ((const struct fetch_response_aborted_transaction *)right)->first_offset;
-    return (a > b) - (a < b);
-}
-
 /* Returns the field "transaction" for the records of the next batch, or NULL. */
-static const char *judge_batch(struct transaction_walk *walk, const struct wire_batch *batch)
+static const char *judge_batch(struct transaction_walk *walk, const struct wire_batch *batch,
+                               bool is_held_back)
 {
-    struct record_batches *batches = walk->batches;
-    while (walk->begun_count < batches->transaction_count &&
-           batches->transactions[walk->begun_count].first_offset <=
-               batch->base_offset + batch->last_offset_delta) {
-        struct fetch_response_aborted_transaction *begun =
-            &batches->transactions[walk->begun_count++];
-        map_put(&walk->running, (uint64_t)begun->producer_id, begun);
-    }
-    if (wire_batch_is_control(batch)) {
-        map_take(&walk->running, (uint64_t)batch->producer_id);
-    }
-    bool is_transactional = wire_batch_is_transactional(batch);
-    bool is_listed =
-        is_transactional && map_get(&walk->running, (uint64_t)batch->producer_id) != NULL;
-    if (batches->is_held_back) {
+    bool is_listed = transaction_walk_next(walk, batch);
+    if (is_held_back) {
         return is_listed ? "open" : "held_back";
     }
-    return is_listed ? "aborted" : is_transactional ? "committed" : NULL;
+    return is_listed ? "aborted" : wire_batch_is_transactional(batch) ? "committed" : NULL;
 }
 
 /* ---- Records as JSON ---- */
@@ -273,12 +249,8 @@ void record_range_take(struct record_range *range, struct record_budget *budget,
                        struct record_batches batches)
 {
     const struct wire_bytes bytes = batches.bytes;
-    struct transaction_walk walk = {.batches = &batches};
-    map_init(&walk.running);
-    if (batches.transaction_count > 1) {
-        qsort(batches.transactions, batches.transaction_count, sizeof *batches.transactions,
-              compare_transactions);
-    }
+    struct transaction_walk walk;
+    transaction_walk_begin(&walk, batches.transactions, batches.transaction_count);
     struct wire_batch batch;
     size_t position = 0;
     while (!record_range_is_complete(range, budget) && !record_budget_is_spent(budget) &&
@@ -286,7 +258,7 @@ void record_range_take(struct record_range *range, struct record_budget *budget,
            batch.data != NULL && batch.base_offset >= 0 &&
            batch.base_offset < INT64_MAX - INT32_MAX) {
         position += batch.total_bytes;
-        const char *transaction = judge_batch(&walk, &batch);
+        const char *transaction = judge_batch(&walk, &batch, batches.is_held_back);
         int64_t end = batch.base_offset + batch.last_offset_delta + 1;
         end = end < range->to ? end : range->to;
         if (end > range->next && (wire_batch_is_control(&batch) ||
@@ -294,6 +266,6 @@ void record_range_take(struct record_range *range, struct record_budget *budget,
             range->next = end;
         }
     }
-    map_free(&walk.running);
+    transaction_walk_end(&walk);
     budget->fetched_bytes -= bytes.length;
 }

@@ -36,8 +36,7 @@ struct record_range {
 struct record_batches {
     struct wire_bytes bytes;
     bool is_held_back; /* the batches begin at or behind the last stable offset */
-    /* The open transactions if held back, else the aborted ones.  record_range_take() sorts them.
-     */
+    /* The open transactions if held back, else the aborted ones. */
     struct fetch_response_aborted_transaction *transactions;
     size_t transaction_count;
 };

@@ -21,6 +21,8 @@ bool fetch_send(struct admin_client *admin, struct admin_broker *leader, const s
         memory_allocate((size_t)fetch->count * sizeof *rows);
     struct fetch_request request;
     fetch_request_init(&request);
+    request.isolation_level =
+        (int8_t)(fetch->count > 0 && fetch->partitions->start.reads_committed);
     request.min_bytes = fetch->bytes_min;
     request.max_bytes = fetch->bytes_max;
     request.max_wait_ms = fetch->wait_ms;
@@ -78,7 +80,7 @@ static struct partition_error take_data(const struct reader *reader, int32_t pos
     struct wire_batch first;
     if (bytes.length > 0 && wire_batch_read(&first, bytes.data, (size_t)bytes.length) &&
         first.data != NULL) {
-        reader->receive(reader->context, position, bytes);
+        reader->receive(reader->context, position, bytes, data);
         return (struct partition_error){.code = WIRE_ERROR_NONE};
     }
     if (reader->starts[position].offset >= data->high_watermark) {

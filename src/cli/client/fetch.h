@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * fetch.h -- builds the tool's Fetch requests, all with read_uncommitted and without a session.
+ * fetch.h -- builds the tool's Fetch requests, all without a session.
  *
  * A command that reads a range of offsets uses log_cursor.h.
  *
@@ -22,10 +22,12 @@ struct fetch_start {
     /* The log's end, if compaction may have left no batch up to there; else 0.  Only for a log of
      * Apache Kafka without remote segments. */
     int64_t compacted_end_offset;
+    bool reads_committed; /* the same for all partitions of a request */
 };
 
 /* Gets at least one whole batch, in the client's present response.  position: in the set. */
-typedef void fetch_receiver(void *context, int32_t position, struct wire_bytes batches);
+typedef void fetch_receiver(void *context, int32_t position, struct wire_bytes batches,
+                            const struct fetch_response_partition_data *data);
 
 /* Asks until each partition has either batches or an error.  A response without records proves
  * nothing: the broker may be downloading them, throttling the client, or out of room.  An offset at

@@ -25,6 +25,7 @@ void log_cursor_close(struct log_cursor *cursor)
 {
     records_close(&cursor->records);
     buf_release(cursor->response);
+    transaction_walk_end(&cursor->aborted);
     cursor->records = (struct records){0};
     cursor->response = NULL;
 }
@@ -38,12 +39,15 @@ static void fail(struct log_cursor *cursor, const char *reason)
 
 /* ---- Fetching ---- */
 
-static void keep_response(void *context, int32_t position, struct wire_bytes batches)
+static void keep_response(void *context, int32_t position, struct wire_bytes batches,
+                          const struct fetch_response_partition_data *data)
 {
     (void)position;
     struct log_cursor *cursor = context;
     log_cursor_close(cursor);
     cursor->response = buf_reference(cursor->admin->response.frame);
+    transaction_walk_begin(&cursor->aborted, data->aborted_transactions,
+                           (size_t)MAX(0, data->aborted_transactions_count));
     records_open(&cursor->records, cursor->partition->topic->name, cursor->partition->index,
                  batches);
 }
@@ -64,7 +68,8 @@ static void fetch(struct log_cursor *cursor, struct leaders_wait wait)
 {
     const struct partition_set one = partition_set_of(&cursor->partition);
     const struct fetch_start start = {cursor->next_offset, cursor->fetch_bytes,
-                                      cursor->may_lack_end ? cursor->end_offset : 0};
+                                      cursor->may_lack_end ? cursor->end_offset : 0,
+                                      cursor->reads_committed};
     log_cursor_close(cursor);
     struct partition_error error;
     fetch_batches(cursor->admin, &one, &start, wait, keep_response, cursor, &error);
@@ -85,6 +90,7 @@ static bool take_batch(struct log_cursor *cursor)
     const struct wire_batch *batch = &cursor->records.batch;
     while (cursor->next_offset < cursor->end_offset && records_next_batch(&cursor->records)) {
         int64_t batch_end_offset = batch->base_offset + batch->last_offset_delta + 1;
+        cursor->is_batch_aborted = transaction_walk_next(&cursor->aborted, batch);
         if (batch->base_offset >= cursor->end_offset) {
             cursor->next_offset = cursor->end_offset; /* compaction has removed the rest */
         } else if (batch_end_offset > cursor->next_offset) {
@@ -144,7 +150,8 @@ bool log_cursor_next_in_batch(struct log_cursor *cursor)
 
 const struct message *log_cursor_next(struct log_cursor *cursor)
 {
-    while (wire_batch_is_control(&cursor->records.batch) || !log_cursor_next_in_batch(cursor)) {
+    while (wire_batch_is_control(&cursor->records.batch) || cursor->is_batch_aborted ||
+           !log_cursor_next_in_batch(cursor)) {
         if (!log_cursor_next_batch(cursor)) {
             return NULL;
         }

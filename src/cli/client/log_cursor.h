@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * log_cursor.h -- reads a range of offsets of one partition, with read_uncommitted.
+ * log_cursor.h -- reads a range of offsets of one partition.
  *
  * A cursor ends in one of three ways, and never because one response was empty.  It waits for
  * elections, downloads and quotas, for up to --timeout-ms at each fetch.  The cursor keeps its
@@ -13,6 +13,7 @@
 
 #include "cli/client/partitions.h"
 #include "cli/client/records.h"
+#include "wire/transaction_walk.h"
 
 enum log_cursor_state {
     LOG_CURSOR_READING,
@@ -28,7 +29,12 @@ struct log_cursor {
     int64_t batch_end_offset; /* behind the present batch, at most the end of the range */
     struct records records;   /* has the present batch, record and message */
     bool may_lack_end;        /* the owner may set this; see compacted_end_offset in fetch.h */
+    /* The owner may set this if the range ends at or below the last stable offset.
+     * log_cursor_next() then skips aborted records. */
+    bool reads_committed;
     /* Private: */
+    struct transaction_walk aborted;
+    bool is_batch_aborted;
     struct admin_client *admin;
     int64_t end_offset;
     int32_t fetch_bytes;

@@ -7,6 +7,7 @@
  */
 #include "base/array.h"
 #include "base/list.h"
+#include "cli/client/configs.h"
 #include "cli/client/log_cursor.h"
 #include "cli/client/queues.h"
 #include "cli/client/redrive_client.h"
@@ -38,6 +39,7 @@ struct peek {
     int64_t count_left;
     bool parks;       /* the jobs that are given up wait for no dead letter */
     bool only_parked; /* --parked */
+    bool reads_committed;
     json_t *rows;
     struct arena arena; /* for one job at a time */
     struct span *spans; /* the unfinished offsets of one partition */
@@ -200,11 +202,16 @@ static bool peek_partition(struct peek *peek, struct group *queue,
          next < peek->span_count && peek->count_left > 0 &&
          (cursor.state == LOG_CURSOR_READING || cursor.state == LOG_CURSOR_DELETED);) {
         struct offset_range range;
-        if (!partition_list_range(admin, partition, &range)) {
+        const struct partition_set one = partition_set_of(&partition);
+        int64_t *end_offset = &range.end;
+        if (!partition_list_range(admin, partition, &range) ||
+            (peek->reads_committed && !partitions_list_stable(admin, &one, &end_offset))) {
             return false;
         }
+        range.end = *end_offset;
         range.start = MAX(range.start, MAX(cursor.next_offset, peek->spans[next].offsets.start));
         log_cursor_open(&cursor, admin, partition, range, FETCH_BYTES);
+        cursor.reads_committed = peek->reads_committed;
         next = show_spans(peek, &cursor, next);
         log_cursor_close(&cursor);
     }
@@ -213,6 +220,14 @@ static bool peek_partition(struct peek *peek, struct group *queue,
 
 static bool peek_jobs(struct peek *peek, struct group *queue)
 {
+    json_t *configs = configs_of_group(peek->client.admin, queue->name.data);
+    if (configs == NULL) {
+        return tool_refuse("%s: %s", queue->name.data, peek->client.admin->error);
+    }
+    /* A user who may not read the configs sees only committed records. */
+    peek->reads_committed =
+        !member_is(json_object_get(configs, "share.isolation.level"), "value", "read_uncommitted");
+    json_decref(configs);
     struct partition_set partitions = {0};
     bool is_whole = true;
     peek->parks = member_number(queue->document, "parked") > 0;

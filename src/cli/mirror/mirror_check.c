@@ -68,8 +68,10 @@ static bool is_forwarded(const struct wire_batch *batch, struct wire_bytes heade
 }
 
 /* Takes the first batch's last record that is not behind the fetched offset. */
-static void take_record(void *context, int32_t position, struct wire_bytes batches)
+static void take_record(void *context, int32_t position, struct wire_bytes batches,
+                        const struct fetch_response_partition_data *data)
 {
+    (void)data;
     const struct lookup *lookup = context;
     struct wire_batch batch;
     struct wire_record record;
@@ -102,7 +104,8 @@ static struct lookup lookup_new(struct admin_client *side)
 static void lookup_add(struct lookup *lookup, const struct admin_partition *partition,
                        int64_t offset, int32_t batch_bytes)
 {
-    lookup->starts[lookup->partitions.count] = (struct fetch_start){offset, batch_bytes, 0};
+    lookup->starts[lookup->partitions.count] =
+        (struct fetch_start){.offset = offset, .bytes_max = batch_bytes};
     partition_set_add(lookup->side, &lookup->partitions, partition);
 }
 

@@ -19,7 +19,7 @@ from admin.test_admin_port import basic
 from admin.test_console_routes import ask, guard_admin_ports
 from admin.test_console_workbench import acl, change
 from queues.test_share_groups import KEYS
-from transactional import Brokers, succeed
+from transactional import Brokers, Producer, succeed
 
 CONSENT = "errors.deadletterqueue.group.enable"
 CODEC_AT = 22
@@ -213,6 +213,17 @@ def test_peek_shows_states_and_costs_no_attempt(scene):
     assert scene.sh(f"flotilla queue peek {scene.name} -n 1").split()[-4:] == ["retrying", "1", "job", "0"]
     assert worker.take() == [(4, 4, 1)]
     wait_for(lambda: "create it" in scene.cluster.tool("queue", "describe", scene.name).stderr, "the obstacle")
+
+
+def test_peek_obeys_the_isolation_level_of_the_queue(scene):
+    producer = Producer(scene.brokers, scene.name)
+    producer.init()
+    for value, end in (("aborted", producer.abort), ("committed", producer.commit), ("open", lambda: None)):
+        producer.send(scene.name, [value])
+        end()
+    assert [job["value"] for job in scene.peek()] == ["committed"]
+    scene.queue.configure(share_isolation_level="read_uncommitted")
+    assert [job["value"] for job in scene.peek()] == ["aborted", "committed", "open"]
 
 
 def test_dropped_jobs_are_counted(scene):
