@@ -9,8 +9,8 @@
 #include "base/crc32c.h"
 #include "base/memory.h"
 #include "log/disk_costs.h"
-#include "log/wal/wal_deferred.h"
 #include "log/wal/wal.h"
+#include "log/wal/wal_deferred.h"
 #include "wire/batch.h"
 
 #include <errno.h>
