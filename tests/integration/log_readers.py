@@ -177,8 +177,10 @@ def queue_redrive(log, _):
 @reader("queue peek")
 def queue_peek(log, _):
     log.cluster.tool("queue", "reset", log.name, "--topic", log.name, "--to", "beginning")
-    lines = log.cluster.tool("queue", "peek", log.name, "--count", log.end, "--output", "json").stdout.splitlines()
-    expect([(each["offset"], each["key"].encode(), each["value"].encode()) for each in map(json.loads, lines)], log.uncommitted())
+    for level, wanted in (("read_committed", log.committed()), ("read_uncommitted", log.uncommitted())):
+        log.cluster.tool("queue", "configure", log.name, f"share.isolation.level={level}")
+        lines = log.cluster.tool("queue", "peek", log.name, "--count", log.end, "--output", "json").stdout.splitlines()
+        expect([(each["offset"], each["key"].encode(), each["value"].encode()) for each in map(json.loads, lines)], wanted)
 
 
 @reader("queue reset")
