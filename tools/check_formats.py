@@ -100,8 +100,7 @@ CODECS = (
           "raft_message_kind log_entry_kind replica_snapshot_status"),
 )
 # These write Kafka's formats, are the means of writing, or keep their bytes in memory.
-NO_OWN_FORMAT = ("wire/", "cli/", "base/", "consumer/modern/migration_bytes.c", "consumer/offsets.c", "log/bytes.h",
-                 "admin/view/filtered_view.c")
+NO_OWN_FORMAT = ("wire/", "cli/", "base/", "consumer/modern/migration_bytes.c", "log/bytes.h", "admin/view/filtered_view.c")
 
 WRITES_NUMBER = r"\b(wire_write_(?!raw|splice)\w+|put_uint\d+|put_big_endian|big_endian_put)\("
 WRITES = rf"{WRITES_NUMBER}|\bwire_write_raw\("

@@ -4,7 +4,6 @@
  *
  * Locality: the shard of the partition.
  */
-#include "base/big_endian.h"
 #include "base/memory.h"
 #include "consumer/consumer_private.h"
 #include "consumer/pending.h"
@@ -19,7 +18,10 @@
 /* key has room for KEY_PARTITION_BYTES and the topic's name. */
 static size_t write_key(uint8_t *key, struct wire_string topic, int32_t partition)
 {
-    big_endian_put(key, (uint32_t)partition, KEY_PARTITION_BYTES);
+    uint32_t number = (uint32_t)partition;
+    for (int i = 0; i < KEY_PARTITION_BYTES; i++) {
+        key[i] = (uint8_t)(number >> (24 - 8 * i));
+    }
     size_t length = wire_string_bytes(topic);
     if (length > 0) {
         memcpy(key + KEY_PARTITION_BYTES, topic.data, length);
