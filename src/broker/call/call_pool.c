@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/peer/peer_dial.h"
 #include "broker/peer/peer_link.h"
 #include "broker/state/broker_shard.h"
@@ -18,6 +19,7 @@
 #include <string.h>
 
 #define CONNECT_MS 5000
+#define SILENT_NS (3000 * NS_PER_MS)
 #define IDLE_NS (90000 * NS_PER_MS) /* longer than the usual pause between two scrapes */
 
 struct call_connection {
@@ -167,6 +169,17 @@ static struct call_connection *connection_open(struct call_pool *pool, const str
     return connection;
 }
 
+/* A firewall that has forgotten this connection leaves the link for Raft intact. */
+static bool is_silent(const struct call_connection *connection)
+{
+    if (list_is_empty(&connection->sent)) {
+        return false;
+    }
+    uint64_t since_ns =
+        max_u64(connection->heard_ns, call_at(list_first(&connection->sent))->started_ns);
+    return io_clock_ns(connection->dial.shard->loop) > since_ns + SILENT_NS;
+}
+
 /* The link for Raft sends pings, and so notices first that a broker has vanished.  If that link was
  * made anew after this connection, this one may still lead to the former process. */
 static bool is_outdated(const struct call_connection *connection, const char *host, uint16_t port)
@@ -194,7 +207,7 @@ static struct call_connection *connection_for(struct call_pool *pool, const stru
         return connection_open(pool, call, host, port);
     }
     struct call_connection *connection = map_get(&pool->current, call->broker_id);
-    if (connection != NULL && !is_outdated(connection, host, port)) {
+    if (connection != NULL && !is_outdated(connection, host, port) && !is_silent(connection)) {
         return connection;
     }
     if (connection != NULL) {

@@ -42,7 +42,7 @@ class Passage(socketserver.BaseRequestHandler):
             for frame in frames(callee):
                 if struct.unpack_from(">i", frame, 4)[0] in self.held_ids:
                     self.server.withheld.count += 1
-                else:
+                elif not (self.held_ids and self.server.withheld.silences):
                     self.request.sendall(frame)
             self.request.shutdown(socket.SHUT_RDWR)
 
@@ -50,6 +50,7 @@ class Passage(socketserver.BaseRequestHandler):
 class Withheld:
     type = None
     count = 0
+    silences = False  # then no later response passes on that connection either
 
 
 @pytest.fixture
@@ -135,6 +136,24 @@ def test_calls_go_on_while_those_of_one_kind_get_no_response(proxied, withheld, 
                     wait_for(lambda name=name, broker=broker: DEEDS[name](broker), f"{name} on broker {broker.number}")
         finally:
             for broker in brokers:
+                broker.kill()
+
+
+def test_new_calls_leave_a_connection_that_has_gone_silent(proxied, withheld):
+    proxied.create_topic("kept")
+    withheld.type, withheld.silences = schema("incremental_alter_configs").type, True
+    with concurrent.futures.ThreadPoolExecutor(max_workers=500) as pool:
+        try:
+            for broker in proxied.brokers.values():
+                pool.submit(change_config, broker)
+            wait_for(lambda: withheld.count > 0, "a response is withheld")
+            withheld.type = None
+            for broker in proxied.brokers.values():
+                tries = []
+                wait_for(lambda broker=broker, tries=tries: tries.append(pool.submit(change_config, broker)) or any(
+                    attempt.done() and attempt.result() for attempt in tries), f"a later change at broker {broker.number}")
+        finally:
+            for broker in proxied.brokers.values():
                 broker.kill()
 
 
