@@ -48,7 +48,8 @@ static bool release(struct run *run, const struct parking *parking, int32_t coun
     struct alter_share_group_offsets_request_partition partition = {
         .partition_index = parking->partition,
         .start_offset = INVALID_START_OFFSET,
-        .unpark_count = count};
+        .unpark_count = count,
+        .keep_count = parking->count - count};
     struct alter_share_group_offsets_request_topic topic = {wire_string_from(parking->topic),
                                                             &partition, 1};
     const struct alter_share_group_offsets_request request = {.group_id =
@@ -67,9 +68,10 @@ static bool release(struct run *run, const struct parking *parking, int32_t coun
             run->error = response.error_code;
         } else if (response.responses_count == 1 && response.responses->partitions_count == 1) {
             run->error = response.responses->partitions->error_code;
-            run->result->released += response.responses->partitions->unpark_count;
         }
     } while (run_retries(run, &deadline_ms));
+    /* The response's unpark_count is 0 if an earlier attempt has released the jobs. */
+    run->result->released += run->error == WIRE_ERROR_NONE ? count : 0;
     return run_check(run, parking->topic);
 }
 

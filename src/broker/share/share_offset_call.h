@@ -27,8 +27,7 @@ enum share_offset_action {
     SHARE_OFFSET_DELETE,
     /* Applies the acknowledgements in state to the inherited locks of a member. */
     SHARE_OFFSET_ACKNOWLEDGE,
-    /* Gives parked records new attempts.  Needs CLUSTER_LEVEL_SAFE_DEFAULTS.  After a lost answer
-     * the call is repeated, and may release unpark_count records more. */
+    /* Gives parked records new attempts.  Needs CLUSTER_LEVEL_SAFE_DEFAULTS. */
     SHARE_OFFSET_UNPARK,
 };
 
@@ -68,6 +67,9 @@ struct share_offset_call {
     uint64_t member;  /* for SHARE_OFFSET_ACKNOWLEDGE */
     /* For SHARE_OFFSET_UNPARK: the most records to release, and afterwards their number. */
     int32_t unpark_count;
+    /* For SHARE_OFFSET_UNPARK: so many records stay parked.  A call is repeated after a lost
+     * answer, and would otherwise release unpark_count records again. */
+    int32_t keep_count;
     bool is_added; /* for SHARE_OFFSET_INITIALIZE: a new state begins at offset 0 */
     /* Called once, within eight seconds, and never from inside share_offset_call_start().  Errors:
      *   NONE

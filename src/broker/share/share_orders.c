@@ -8,6 +8,7 @@
  * Locality: the shard of the partition.
  */
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_shard.h"
 
@@ -27,6 +28,7 @@ struct order {
     uint64_t member;
     int32_t state_epoch;
     int32_t unpark_count; /* the most records to release, and with is_done the released ones */
+    int32_t keep_count;
     bool wants_state;
     bool is_added;
     bool is_done; /* but for the flush */
@@ -142,7 +144,9 @@ static void serve(struct share_partition *share, struct order *order)
             }
             take_state(share, (struct wire_bytes){order->state, order->state_bytes});
         } else if (order->action == SHARE_OFFSET_UNPARK) {
-            order->unpark_count = (int32_t)share_window_unpark(&share->window, order->unpark_count);
+            int64_t surplus = share_window_parked(&share->window) - order->keep_count;
+            order->unpark_count =
+                (int32_t)share_window_unpark(&share->window, min_i64(order->unpark_count, surplus));
         }
         order->is_done = true;
         if (share_partition_await_save(share, &order->save)) {
@@ -210,6 +214,7 @@ void share_orders_take(struct broker_shard *shard, const struct share_message *m
                             .member = (uint64_t)body->member,
                             .state_epoch = body->state_epoch,
                             .unpark_count = body->unpark_count,
+                            .keep_count = body->parked,
                             .wants_state = body->with_state,
                             .is_added = body->is_added,
                             .state_bytes = state_bytes};

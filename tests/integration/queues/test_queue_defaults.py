@@ -134,6 +134,18 @@ def test_a_release_of_parked_jobs_makes_no_queue_and_resets_none(cluster, topic_
     assert release() == 0 and offsets(queue) == [(2, 1)]
 
 
+def test_a_repeated_release_of_parked_jobs_releases_no_more(cluster, topic_name):
+    queue = begun(cluster, topic_name)
+    queue.send(5)
+    worker = queue.worker()
+    assert worker.take() == [(0, 4, 1)]
+    succeed(worker.acknowledge((0, 4, REJECT)))
+    topics = [{"topic_name": queue.name, "partitions": [{"partition_index": 0, "start_offset": -2, "unpark_count": 2, "keep_count": 3}]}]
+    for _ in range(2):
+        assert not first_error(ask(queue, "alter_share_group_offsets", 0, group_id=queue.name, unparks_records=True, topics=topics))
+        assert described(cluster, queue)["parked"] == 3
+
+
 def test_a_queue_begins_where_it_was_configured(cluster, topic_name):
     queue = unconfigured(cluster, topic_name)
     queue.send(batch(["earlier"], first_timestamp=int(time.time() * 1000) - 1000))
