@@ -21,8 +21,8 @@ size_t escape_plain_bytes(const void *text, size_t length);
 /* Writes the byte as \n or \x1b, without a final 0.  Returns the length. */
 size_t escape_byte(char escaped[ESCAPE_BYTES_MAX], unsigned char byte);
 
-/* Writes a question mark over each byte above ASCII that is no part of a plain character.  A text
- * that was cut inside a character is valid UTF-8 again, as strings of the protocol must be. */
-void escape_mend_utf8(char *text);
+/* Writes a question mark over each byte that is no part of a character, as after a cut inside one.
+ * The text is then valid UTF-8, as strings of the protocol must be. */
+void escape_mend_utf8(char *text, size_t length);
 
 #endif

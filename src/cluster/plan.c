@@ -29,7 +29,7 @@ void plan_refuse(struct cluster_problem *problem, enum wire_error error, const c
     problem->error = error;
     vsnprintf(problem->message, sizeof problem->message, format, arguments);
     va_end(arguments);
-    escape_mend_utf8(problem->message);
+    escape_mend_utf8(problem->message, strlen(problem->message));
 }
 
 const char *plan_quote(char quoted[PLAN_QUOTE_BYTES], const char *text, size_t length)

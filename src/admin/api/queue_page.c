@@ -116,9 +116,9 @@ static bool write_list(struct coordinator_part *part, struct wire_writer *writer
 {
     (void)part;
     struct wire_string type = wire_string_from("share");
-    list_groups_request_encode(
-        &(struct list_groups_request){.types_filter = &type, .types_filter_count = 1}, LIST_VERSION,
-        writer);
+    const struct list_groups_request request = {
+        .types_filter = &type, .types_filter_count = 1, .wants_exact_ids = true};
+    list_groups_request_encode(&request, LIST_VERSION, writer);
     return true;
 }
 

@@ -44,6 +44,7 @@ static void write_list(const struct topic_question *question, uint32_t leader,
     const struct list_transactions_request request = {
         .producer_id_filters = listing->producer_ids,
         .producer_id_filters_count = (int32_t)json_array_size(listing->rows),
+        .wants_exact_ids = true,
     };
     list_transactions_request_encode(&request, question->version, writer);
 }

@@ -49,7 +49,7 @@ bool groups_call(struct admin_client *admin, struct group *group, coordinators_r
 static int16_t list_at(struct admin_client *admin, struct admin_broker *broker, void *context)
 {
     struct groups *groups = context;
-    const struct list_groups_request request = {0};
+    const struct list_groups_request request = {.wants_exact_ids = true};
     struct list_groups_response response;
     if (!ADMIN_CALL(admin, broker, list_groups, &request, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;

@@ -43,7 +43,8 @@ bool transactions_includes(const struct transaction *transaction,
 static int16_t list_at(struct admin_client *admin, struct admin_broker *broker, void *context)
 {
     struct transactions *transactions = context;
-    const struct list_transactions_request request = {.duration_filter = -1};
+    const struct list_transactions_request request = {.duration_filter = -1,
+                                                      .wants_exact_ids = true};
     struct list_transactions_response response;
     if (!ADMIN_CALL(admin, broker, list_transactions, &request, &response)) {
         return WIRE_ERROR_NETWORK_EXCEPTION;

@@ -136,7 +136,7 @@ struct wire_string consumer_new_member_id(struct consumer_group *group,
     int written = snprintf(text, CONSUMER_MEMBER_ID_BYTES_MAX, "%.*s-%s", (int)length,
                            length > 0 ? prefix.data : "", unique);
     ensure(written > 0 && written < CONSUMER_MEMBER_ID_BYTES_MAX);
-    escape_mend_utf8(text);
+    escape_mend_utf8(text, strlen(text));
     return (struct wire_string){text, written};
 }
 

@@ -59,7 +59,7 @@ static bool mend_name(struct wire_string *name, struct arena *arena)
     }
     name->data = memcpy(copy, name->data, (size_t)name->length);
     for (char *part = copy; part < copy + name->length; part += strlen(part) + 1) {
-        escape_mend_utf8(part);
+        escape_mend_utf8(part, strlen(part));
     }
     return true;
 }

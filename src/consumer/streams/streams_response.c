@@ -59,7 +59,7 @@ static void list_statuses(struct streams_output *output, const struct modern_gro
                  streams->stopper.length < SHOWN_ID_BYTES_MAX ? streams->stopper.length
                                                               : SHOWN_ID_BYTES_MAX,
                  streams->stopper.data);
-        escape_mend_utf8(detail);
+        escape_mend_utf8(detail, strlen(detail));
         add_status(output, response, STREAMS_SHUTDOWN_APPLICATION, detail);
     }
 }

@@ -7,6 +7,7 @@ from cluster import Cluster
 from messages import Client, batch, crc32c, varint
 from protocol import frame, request
 from records.test_pitfalls import fetch_one, wait_for_coordinator
+from transactional import Brokers, Producer, first_error
 
 INVALID_TOPIC, UNKNOWN_MEMBER, INVALID_REQUEST, UNSUPPORTED_COMPRESSION, INVALID_RECORD = 17, 25, 42, 76, 87
 NOT_COORDINATOR = 16
@@ -75,12 +76,29 @@ def test_ids_of_groups_are_bytes_and_forge_no_line(single, client, group):
     client.post("join_group", 5, group_id=group, group_instance_id=group, session_timeout_ms=10000,
                 rebalance_timeout_ms=10000, protocol_type="consumer", protocols=[{"name": "range"}])
     assert client.read_frame()[8:10] == b"\0\0"
-    client.post("list_groups", 0)
+    client.post("list_groups", 3, wants_exact_ids=True)
     assert group in client.read_frame()
     broker = single.brokers[1]
     for text in broker.log_path.read_bytes().decode(), broker.get("/metrics"), single.tool("group", "list").stdout:
         assert "\nforged" not in text
         assert "\x1b" not in text
+
+
+def test_an_id_that_is_not_utf_8_spoils_no_listing(make_cluster):
+    cluster = make_cluster(size=1, offsets_topic_partitions=1, transaction_topic_partitions=1).start()
+    cluster.create_topic("work")
+    client = Client(cluster.brokers[1].kafka_port)
+    wait_for_coordinator(client, "any")
+    Producer(Brokers.of(cluster), "plain").init()
+    for name in b"caf\xe9", "café\u2028":
+        assert not first_error(client.ask("offset_commit", 2, group_id=name, generation_id_or_member_epoch=-1, topics=[
+            {"name": "work", "partitions": [{"partition_index": 0, "committed_offset": 0}]}]))
+        assert not first_error(client.ask("init_producer_id", 0, transactional_id=name, transaction_timeout_ms=1000))
+    assert {group["group_id"] for group in client.ask("list_groups", 0)["groups"]} == {"caf?", "café\u2028"}
+    assert {row["transactional_id"] for row in client.ask("list_transactions", 0)["transaction_states"]} == {
+        "caf?", "café\u2028", "plain"}
+    assert "caf\\xe9" in cluster.tool("group", "list", "-o", "table").stdout
+    assert "caf\\xe9" in cluster.tool("transaction", "list", "-o", "table").stdout
 
 
 def test_a_topic_named_twice_gets_no_partitions(client):

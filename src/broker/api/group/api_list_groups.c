@@ -54,6 +54,11 @@ static void respond(struct scatter *scatter)
             }
         }
     }
+    bool wants_exact_ids = container_of(scatter, struct list_work, scatter)->body->wants_exact_ids;
+    for (int32_t i = 0; i < response.groups_count && !wants_exact_ids; i++) {
+        coordinator_mend_copy(response.groups[i].group_id);
+        coordinator_mend_copy(response.groups[i].protocol_type);
+    }
     list_groups_respond(request, &response);
 }
 

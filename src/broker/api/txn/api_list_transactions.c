@@ -105,6 +105,10 @@ static void respond(struct pattern_job *match)
     response->transaction_states = match->items;
     response->transaction_states_count =
         response->error_code == WIRE_ERROR_NONE ? (int32_t)match->count : 0;
+    for (int32_t i = 0; i < response->transaction_states_count && !listing->body->wants_exact_ids;
+         i++) {
+        coordinator_mend_copy(response->transaction_states[i].transactional_id);
+    }
     list_transactions_respond(listing->scatter.request, response);
 }
 
