@@ -38,7 +38,7 @@ LEVEL = "CLUSTER_LEVEL_NEWEST"
 CODECS = (
     Codec("meta", r"META_VERSION_\w+", "broker/identity/data_directory.c", "mix_text|data_directory_cluster_id"),
     Codec("given-up", "FORMAT", "broker/peer/given_up_directories.c"),
-    Codec("commit-checkpoint", "CHECKPOINT_VERSION", "replica/commit_checkpoint_file.c",
+    Codec("commit-checkpoint", f"CHECKPOINT_VERSION|{LEVEL}", "replica/commit_checkpoint_file.c",
           "commit_checkpoint_page_position"),
     Codec("last-start", LEVEL, "broker/identity/last_start.c"),
     Codec("generations", LEVEL, "broker/identity/generation_store.c", r"\w+_position"),

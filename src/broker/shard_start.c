@@ -63,6 +63,12 @@ static struct fetch_session_table *make_fetch_sessions(struct broker_shard *stat
     return fetch_session_table_new(&limits);
 }
 
+static bool may_mark_only_voters(void *owner)
+{
+    const struct broker_shard *state = owner;
+    return state->data_format >= DATA_FORMAT_SAFE_DEFAULTS;
+}
+
 static bool are_files_left(void)
 {
     return descriptor_room_left() > 0;
@@ -95,6 +101,7 @@ static bool prepare_replicas(struct broker_shard *state, char *error, size_t err
         .commit_notice_ms = state->config->enable_follower_read ? 0 : COMMIT_NOTICE_MS,
         .disk_failed = disk_failed,
         .are_files_left = are_files_left,
+        .may_mark_only_voters = may_mark_only_voters,
         .peer_wanted = peer_wanted,
         .owner = state,
     };

@@ -205,11 +205,6 @@ uint64_t log_stream_waits_ns(struct log_stream *stream);
 
 /* ---- The write-ahead stream (log/wal/wal.h) ---- */
 
-/* Writes the content of all write-ahead streams in a data directory into the logs, which lie in
- * <logs_folder>/<number>, and closes these streams.  Call it before any log is opened.  May block.
- * After a failure no log may be opened; error says why, and log/wal/wal.h lists the results. */
-int log_wal_replay(const char *directory, const char *logs_folder, char *error, size_t error_size);
-
 struct log_wal_options {
     const char *directory; /* the data directory; outlives the stream */
     uint32_t shard;

@@ -9,6 +9,7 @@
 
 #include "base/array.h"
 #include "base/memory.h"
+#include "replica/group_vote.h"
 #include "replica/manager.h"
 
 #include <errno.h>
@@ -117,6 +118,12 @@ static void take_positions(struct commit_checkpoint *checkpoint,
     checkpoint->needs_sync |= commit < durable->commit_index ||
                               snapshot < slot->entry.snapshot_index ||
                               (group->saved_term == durable->term && saved < durable->saved_index);
+    const struct replica_manager_options *options = &checkpoint->manager->options;
+    bool is_only_voter = replica_group_is_only_voter(group) &&
+                         options->may_mark_only_voters != NULL &&
+                         options->may_mark_only_voters(options->owner);
+    checkpoint->needs_sync |= is_only_voter != slot->entry.is_only_voter;
+    slot->entry.is_only_voter = is_only_voter;
     slot->entry.snapshot_index = snapshot;
     *durable = (struct log_durable){
         .term = group->saved_term, .commit_index = commit, .saved_index = saved};

@@ -5,7 +5,8 @@
  *
  * The shard writes the changed pages at most ten times a second, off the loop, and no
  * acknowledgement waits for that.  It syncs only when a stale entry would do harm: when an entry
- * falls, before a replica gets its vote back, and at a clean stop.
+ * falls, when a replica becomes or ceases to be the only voter, before a replica gets its vote
+ * back, and at a clean stop.
  *
  * Locality: the shard of its manager.
  */

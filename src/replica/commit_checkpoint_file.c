@@ -3,9 +3,9 @@
  * commit_checkpoint_file.c -- see commit_checkpoint_file.h.  All numbers are big-endian.
  *
  *     head:  magic (4), version (4), cluster id (16), broker id (4), directory id (16), crc32c (4)
- *     entry: group id (8), commit index minus snapshot index plus 1 (4), term (4),
- *            commit index (8), in doubt (1 bit), saved index minus commit index (31 bits),
- *            crc32c (4)
+ *     entry: group id (8), commit index minus snapshot index plus 1 (4),
+ *            only voter (1 bit; 0 below format 17), term (31 bits), commit index (8),
+ *            in doubt (1 bit), saved index minus commit index (31 bits), crc32c (4)
  *
  * A number that does not fit is stored as a weaker claim: a difference as 0, a term as the largest.
  */
@@ -29,6 +29,7 @@
 #define CHECKPOINT_VERSION 1
 #define HEAD_BYTES 48
 #define CRC_BYTES 4
+#define ONLY_VOTER 0x80000000u
 #define IN_DOUBT 0x80000000u
 #define FILE_BYTES_MIN ((size_t)2 * COMMIT_CHECKPOINT_PAGE_BYTES)
 #define FILE_BYTES_MAX (1u << 30)
@@ -44,7 +45,8 @@ void commit_checkpoint_entry_encode(const struct commit_checkpoint_entry *entry,
     uint64_t behind = durable->commit_index - entry->snapshot_index;
     uint8_t *at = put_uint64(bytes, entry->raft_group_id);
     at = put_uint32(at, behind < UINT32_MAX ? (uint32_t)behind + 1 : 0);
-    at = put_uint32(at, durable->term < UINT32_MAX ? (uint32_t)durable->term : UINT32_MAX);
+    at = put_uint32(at, (durable->term < INT32_MAX ? (uint32_t)durable->term : INT32_MAX) |
+                            (entry->is_only_voter ? ONLY_VOTER : 0));
     at = put_uint64(at, durable->commit_index);
     at = put_uint32(at,
                     (ahead < IN_DOUBT ? (uint32_t)ahead : 0) | (entry->is_in_doubt ? IN_DOUBT : 0));
@@ -63,7 +65,9 @@ struct commit_checkpoint_entry commit_checkpoint_entry_at(const struct buf *cont
     wire_cursor_init(&cursor, bytes, COMMIT_CHECKPOINT_ENTRY_BYTES, NULL);
     entry.raft_group_id = (uint64_t)wire_read_int64(&cursor);
     uint32_t behind = wire_read_uint32(&cursor);
-    entry.durable.term = wire_read_uint32(&cursor);
+    uint32_t term = wire_read_uint32(&cursor);
+    entry.durable.term = term & ~ONLY_VOTER;
+    entry.is_only_voter = (term & ONLY_VOTER) != 0;
     entry.durable.commit_index = (uint64_t)wire_read_int64(&cursor);
     uint32_t ahead = wire_read_uint32(&cursor);
     entry.durable.saved_index = entry.durable.commit_index + (ahead & ~IN_DOUBT);

@@ -46,7 +46,8 @@ struct commit_checkpoint_entry {
     uint64_t raft_group_id;     /* 0: unused */
     struct log_durable durable; /* with term 0 the log may have less: commit_checkpoint_forgive() */
     uint64_t snapshot_index;    /* of the applier's snapshot; no more than the commit index */
-    bool is_in_doubt; /* the replica may have lost more than `durable` shows, and must not vote */
+    bool is_in_doubt;   /* the replica may have lost more than `durable` shows, and must not vote */
+    bool is_only_voter; /* no other replica could fill it again */
 };
 
 /* Returns 0, -ENOENT, -EBADMSG when the first page is damaged, or another errno.  A file is made

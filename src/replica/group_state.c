@@ -118,12 +118,16 @@ bool replica_group_vote_is_durable(const struct replica_group *group)
            raft_membership_has_voter(&group->membership, group->manager->options.broker_id);
 }
 
-bool replica_group_needs_readmission(const struct replica_group *group)
+bool replica_group_is_only_voter(const struct replica_group *group)
 {
     const struct raft_membership *membership = raft_membership(group->raft);
-    bool is_sole_voter = membership->voter_count == 1 &&
-                         raft_membership_has_voter(membership, group->manager->options.broker_id);
-    return group->is_joining && !(group->is_in_doubt && is_sole_voter);
+    return membership->voter_count == 1 &&
+           raft_membership_has_voter(membership, group->manager->options.broker_id);
+}
+
+bool replica_group_needs_readmission(const struct replica_group *group)
+{
+    return group->is_joining && !(group->is_in_doubt && replica_group_is_only_voter(group));
 }
 
 bool replica_group_knows_leader(const struct replica_group *group)

@@ -12,6 +12,8 @@
 
 /* Returns true when the newest membership makes this replica a voter, and it has joined. */
 bool replica_group_is_voter(const struct replica_group *group);
+/* Returns true when the newest membership names this replica as the only voter. */
+bool replica_group_is_only_voter(const struct replica_group *group);
 /* Returns false while a power cut could undo the promotion of this voter. */
 bool replica_group_vote_is_durable(const struct replica_group *group);
 /* Returns true when this replica gets its vote only from a leader: it began without its log, or it

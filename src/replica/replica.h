@@ -79,6 +79,9 @@ struct replica_manager_options {
     /* Asked on the worker thread before a group is opened.  False refuses the group with
      * REPLICA_NO_FILES; group 1 is opened all the same.  NULL: always true. */
     bool (*are_files_left)(void);
+    /* Returns true once the format of the data directory lets `commit-checkpoint` mark the replicas
+     * that are their group's only voter.  May be NULL. */
+    bool (*may_mark_only_voters)(void *owner);
     /* Asks for a stream to a broker, unless there is one.  May be NULL. */
     void (*peer_wanted)(void *owner, uint32_t broker_id);
     void *owner;

@@ -17,6 +17,7 @@
 #ifndef LOG_WAL_WAL_H
 #define LOG_WAL_WAL_H
 
+#include "base/map.h"
 #include "log/log.h"
 #include "log/wal/wal_deferred.h"
 #include "log/wal/wal_files.h"
@@ -29,21 +30,27 @@
 /* Delay of a write-back that only housekeeping waits for. */
 #define LOG_WAL_SOON_NS 1000000000ull
 
-/* log_wal_replay() has two results that wal_salvage() repairs, and that mean nothing else:
- *
- *     -EBADMSG          a file of a stream is missing, damaged or an older copy
- *     WAL_LOGS_MISSING  live generations hold bytes, but the folder of the logs is missing or empty
- *
- * The files of that stream are then unchanged.  Single logs and files that are missing or too short
- * do not fail a replay. */
 #define WAL_LOGS_MISSING (-ENOENT)
 #define WAL_ASIDE_MAX 8 /* damaged streams that are kept for each shard */
 
-/* Replays like log_wal_replay(), for logs that no other broker could refill.  Returns
- * WAL_LOGS_MISSING also when a file with live extents is missing, unless retention has removed it.
- */
-int wal_replay_only_copies(const char *directory, const char *logs_folder, char *error,
-                           size_t error_size);
+/* The logs that no other broker could refill. */
+struct wal_only_copies {
+    bool are_all;
+    struct map by_number; /* otherwise those with a value here */
+};
+
+/* Writes the content of all write-ahead streams in a data directory into the logs, which lie in
+ * <logs_folder>/<number>, and closes these streams.  Call it before any log is opened.  May block.
+ * After a failure no log may be opened, and error says why.  Two results leave the files of the
+ * stream unchanged, and wal_salvage() repairs them:
+ *
+ *     -EBADMSG          a file of a stream is missing, damaged or an older copy
+ *     WAL_LOGS_MISSING  live generations hold bytes, but the folder of the logs is missing or
+ * empty; or a file of an only copy is missing or ends before its live extents
+ *
+ * Missing or short files of other logs do not fail a replay.  only_copies may be NULL. */
+int log_wal_replay(const char *directory, const char *logs_folder,
+                   const struct wal_only_copies *only_copies, char *error, size_t error_size);
 
 /* Replays like log_wal_replay(), but accepts the loss of what damaged streams held.  It writes and
  * syncs their whole records that are surely live and leave no gap in a file.  It then renames their

@@ -34,7 +34,8 @@ struct target {
     const struct wal_extent *extents;
     size_t extent_count;
     bool stops_at_gaps;
-    bool is_missing;
+    bool is_only_copy;
+    bool is_missing; /* or the file of an only copy ends before its extents */
     int result;
 };
 
@@ -149,7 +150,9 @@ static void write_target(void *item)
         result == 0 && target->pool != NULL && io_file_pool_add(target->pool, file, target->path);
     result = result < 0 ? result : io_file_modified_ms(file, &modified_ms);
     result = result < 0 ? result : io_file_size(file, &size);
-    size_t count = target->stops_at_gaps ? count_before_gap(target, size) : target->extent_count;
+    size_t count = target->stops_at_gaps || target->is_only_copy ? count_before_gap(target, size)
+                                                                 : target->extent_count;
+    target->is_missing = count < target->extent_count;
     result = result < 0 ? result : write_extents(file, target->extents, count);
     if (result == 0) {
         /* The file's time is the age of records without a timestamp.  A file that had lost its end
@@ -163,6 +166,13 @@ static void write_target(void *item)
     target->result = result;
 }
 
+static bool is_only_copy(const struct wal_replay *replay, uint64_t log_number)
+{
+    const struct wal_only_copies *only_copies = replay->only_copies;
+    return only_copies != NULL &&
+           (only_copies->are_all || map_get(&only_copies->by_number, log_number) != NULL);
+}
+
 static int write_targets(struct wal_replay *replay, const struct wal_generation *generation,
                          struct io_file_pool *pool, bool stops_at_gaps)
 {
@@ -173,10 +183,12 @@ static int write_targets(struct wal_replay *replay, const struct wal_generation 
         uint32_t count = 0;
         for (; count < TARGETS_AT_ONCE && next < generation->extent_count; count++) {
             const struct wal_extent *first = &generation->extents[next];
-            targets[count] = (struct target){.path = path_of(replay, first),
-                                             .pool = pool,
-                                             .extents = first,
-                                             .stops_at_gaps = stops_at_gaps};
+            targets[count] =
+                (struct target){.path = path_of(replay, first),
+                                .pool = pool,
+                                .extents = first,
+                                .stops_at_gaps = stops_at_gaps,
+                                .is_only_copy = is_only_copy(replay, first->log_number)};
             items[count] = &targets[count];
             for (; next < generation->extent_count &&
                    compare_files(first, &generation->extents[next]) == 0;
@@ -188,7 +200,7 @@ static int write_targets(struct wal_replay *replay, const struct wal_generation 
         for (uint32_t i = 0; i < count; i++) {
             result = result < 0 ? result
                                 : wal_replay_checked(replay, targets[i].path, targets[i].result);
-            if (targets[i].is_missing && replay->needs_each_log) {
+            if (targets[i].is_missing && targets[i].is_only_copy) {
                 array_reserve(replay->missing, replay->missing_capacity, replay->missing_count + 1);
                 replay->missing[replay->missing_count++] = targets[i].extents[0];
             }
@@ -233,7 +245,8 @@ static int check_missing_files(struct wal_replay *replay)
         if (!is_removed_by_retention(replay, &replay->missing[i])) {
             char *path = path_of(replay, &replay->missing[i]);
             snprintf(replay->error, replay->error_size,
-                     "cannot replay the write-ahead stream: %s is missing; put it back, or, only "
+                     "cannot replay the write-ahead stream: %s is missing or cut short; put it "
+                     "back, or, only "
                      "if it is lost for good, remove the file meta from the data directory",
                      path);
             memory_free(path);
@@ -503,13 +516,15 @@ static bool visit_generation(const char *name, void *context)
     return true;
 }
 
-int wal_replay_each(const char *directory, const char *logs_folder, char *error, size_t error_size,
+int wal_replay_each(const char *directory, const char *logs_folder,
+                    const struct wal_only_copies *only_copies, char *error, size_t error_size,
                     int (*visit)(struct wal_replay *replay, const struct wal_found *found))
 {
     char *folder = log_path(directory, WAL_FOLDER);
     char *logs_directory = log_path(directory, logs_folder);
     struct wal_replay replay = {.directory = directory,
                                 .logs_directory = logs_directory,
+                                .only_copies = only_copies,
                                 .error = error,
                                 .error_size = error_size};
     int result = io_directory_list(folder, visit_generation, &replay);
@@ -528,19 +543,9 @@ int wal_replay_each(const char *directory, const char *logs_folder, char *error,
     return result;
 }
 
-int log_wal_replay(const char *directory, const char *logs_folder, char *error, size_t error_size)
+int log_wal_replay(const char *directory, const char *logs_folder,
+                   const struct wal_only_copies *only_copies, char *error, size_t error_size)
 {
-    return wal_replay_each(directory, logs_folder, error, error_size, wal_replay_stream);
-}
-
-static int replay_into_each_log(struct wal_replay *replay, const struct wal_found *found)
-{
-    replay->needs_each_log = true;
-    return wal_replay_stream(replay, found);
-}
-
-int wal_replay_only_copies(const char *directory, const char *logs_folder, char *error,
-                           size_t error_size)
-{
-    return wal_replay_each(directory, logs_folder, error, error_size, replay_into_each_log);
+    return wal_replay_each(directory, logs_folder, only_copies, error, error_size,
+                           wal_replay_stream);
 }

@@ -16,6 +16,8 @@
 
 #define WAL_GENERATION_FILE_BYTES_MAX (WAL_BLOCK_BYTES + WAL_FILE_BYTES_MAX)
 
+struct wal_only_copies; /* wal.h */
+
 struct wal_found {
     uint32_t shard;
     bool has_generations;
@@ -24,8 +26,8 @@ struct wal_found {
 struct wal_replay {
     const char *directory;
     const char *logs_directory;
-    bool needs_each_log;        /* see wal_replay_only_copies() */
-    struct wal_extent *missing; /* with needs_each_log: names each absent file; has no data */
+    const struct wal_only_copies *only_copies; /* NULL: no log is one */
+    struct wal_extent *missing; /* names each absent or shortened file of these; has no data */
     size_t missing_count;
     size_t missing_capacity;
     struct wal_found *streams;
@@ -43,7 +45,8 @@ static inline bool wal_is_lost(int result)
 }
 
 /* Calls visit for each stream of which any file is left, up to the first failure. */
-int wal_replay_each(const char *directory, const char *logs_folder, char *error, size_t error_size,
+int wal_replay_each(const char *directory, const char *logs_folder,
+                    const struct wal_only_copies *only_copies, char *error, size_t error_size,
                     int (*visit)(struct wal_replay *replay, const struct wal_found *found));
 /* Checks a stream, writes its live generations and closes it. */
 int wal_replay_stream(struct wal_replay *replay, const struct wal_found *found);

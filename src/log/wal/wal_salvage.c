@@ -238,6 +238,6 @@ static int salvage_without_logs(struct wal_replay *replay, const struct wal_foun
 int wal_salvage(const char *directory, const char *logs_folder, bool are_logs_given_up, char *error,
                 size_t error_size)
 {
-    return wal_replay_each(directory, logs_folder, error, error_size,
+    return wal_replay_each(directory, logs_folder, NULL, error, error_size,
                            are_logs_given_up ? salvage_without_logs : salvage_into_logs);
 }

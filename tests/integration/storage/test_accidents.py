@@ -458,18 +458,23 @@ def create_on(broker, partitions):
     assert answer["topics"][0]["error_code"] == 0
 
 
-def leave_records_in_the_wal(cluster, broker):
-    """Kills the broker right after writes to so many partitions that it uses its write-ahead stream."""
+def leave_records_in_the_wal(cluster, broker, restarts=False):
+    """Kills the broker right after writes to so many partitions that it uses its write-ahead stream.
+    With restarts, the stream holds only the second of the two records."""
     partitions = range(20)
     create_on(broker, partitions)
-    wait_for(lambda: sum(any(report["role"] == "leader" for report in reports.values())
-                         for reports in cluster.groups("t").values()) == len(partitions), "all leaders")
-    wait_for(lambda: (broker.directory / "shard-0.state").exists(), "the write-ahead stream")
-    with Client(broker.kafka_port) as client:
-        for number in range(2):
+    for number in range(2):
+        if restarts and number == 1:
+            assert broker.stop() == 0
+            broker.start()
+            cluster.wait_until_ready()
+        wait_for(lambda: sum(any(report["role"] == "leader" for report in reports.values())
+                             for reports in cluster.groups("t").values()) == len(partitions), "all leaders")
+        wait_for(lambda: (broker.directory / "shard-0.state").exists(), "the write-ahead stream")
+        with Client(broker.kafka_port) as client:
             answer = client.ask("produce", 9, acks=-1, timeout_ms=20000, topic_data=[{"name": "t", "partition_data": [
                 {"index": index, "records": batch([f"record {number:04}"])} for index in partitions]}])
-            assert not any(part["error_code"] for part in answer["responses"][0]["partition_responses"])
+        assert not any(part["error_code"] for part in answer["responses"][0]["partition_responses"])
     broker.kill()
 
 
@@ -591,19 +596,23 @@ def test_a_single_broker_goes_on_when_its_operator_accepts_the_loss(single):
     broker.wait_for_log(f"its only replica goes on from offset {EARLY},")
 
 
-@pytest.mark.parametrize("pattern", ["100?", "100?/*.log"], ids=["folders", "segments"])
-def test_a_single_broker_keeps_its_wal_until_missing_files_are_back(make_cluster, pattern):
-    cluster = make_cluster(size=1, **KEYS)
+@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("accident", ["no folders", "no segments", "short segments"])
+def test_a_broker_keeps_its_wal_until_the_files_of_only_replicas_are_back(make_cluster, accident, size):
+    cluster = make_cluster(size=size, **KEYS)
     wait_for_level(cluster.start(), NEWEST)
     broker = cluster.brokers[1]
-    leave_records_in_the_wal(cluster, broker)
-    paths = list((broker.directory / "groups").glob(pattern))
+    leave_records_in_the_wal(cluster, broker, restarts=True)
+    paths = list((broker.directory / "groups").glob("100?" if accident == "no folders" else "100?/*.log"))
     away = [path.rename(cluster.directory / f"away{number}") for number, path in enumerate(paths)]
+    for path in paths if accident == "short segments" else []:
+        path.write_bytes(b"")
     broker.start()
-    assert broker.ended() == 2 and "is missing; put it back" in broker.log()
+    assert broker.ended() == 2 and "is missing or cut short; put it back" in broker.log()
     for path, place in zip(away, paths, strict=True):
         path.rename(place)
-    cluster.start()
+    broker.start()
+    cluster.wait_until_ready()
     assert wait_for(lambda: stored_numbers(broker), "the records") == [[0, 1]]
 
 

@@ -164,7 +164,8 @@ static void wal_failed(void *owner, int result)
 static void begin_wal(void)
 {
     char error[512];
-    if (wal_replay_only_copies("/data", "groups", error, sizeof error) != 0) {
+    if (log_wal_replay("/data", "groups", &(struct wal_only_copies){.are_all = true}, error,
+                       sizeof error) != 0) {
         fail_msg("replay: %s", error);
     }
     fake_set_free_bytes(0); /* short generations */

@@ -495,7 +495,7 @@ static void test_the_generations_stay_while_the_logs_are_away(void **state)
 {
     (void)state;
     crash_with_two_generations();
-    assert_int_equal(log_wal_replay("/data", "unmounted", shard.error, sizeof shard.error),
+    assert_int_equal(log_wal_replay("/data", "unmounted", NULL, shard.error, sizeof shard.error),
                      WAL_LOGS_MISSING);
     start();
     survive_and_end();
@@ -511,13 +511,17 @@ static void test_an_only_copy_waits_for_each_of_its_files(void **state)
         struct buf *content = NULL;
         assert_int_equal(io_path_read(paths[i], SIZE_MAX, &content), 0);
         assert_int_equal(io_path_remove(paths[i]), 0);
-        assert_int_equal(wal_replay_only_copies("/data", "groups", shard.error, sizeof shard.error),
+        assert_int_equal(log_wal_replay("/data", "groups",
+                                        &(struct wal_only_copies){.are_all = true}, shard.error,
+                                        sizeof shard.error),
                          WAL_LOGS_MISSING);
         assert_non_null(strstr(shard.error, paths[i]));
         fake_file_put(paths[i], content->data, content->length_bytes);
         buf_release(content);
     }
-    assert_int_equal(wal_replay_only_copies("/data", "groups", shard.error, sizeof shard.error), 0);
+    assert_int_equal(log_wal_replay("/data", "groups", &(struct wal_only_copies){.are_all = true},
+                                    shard.error, sizeof shard.error),
+                     0);
     start();
     survive_and_end();
 }
@@ -528,7 +532,7 @@ static void test_other_files_are_no_logs(void **state)
     crash_with_two_generations();
     fake_file_put("/data/unmounted/.keep", "x", 1);
     fake_file_put("/data/unmounted/lost+found", "x", 1);
-    assert_int_equal(log_wal_replay("/data", "unmounted", shard.error, sizeof shard.error),
+    assert_int_equal(log_wal_replay("/data", "unmounted", NULL, shard.error, sizeof shard.error),
                      WAL_LOGS_MISSING);
     start();
     survive_and_end();

@@ -473,11 +473,11 @@ static void test_a_salvage_works_without_the_logs(void **state)
     (void)state;
     crash_at(TWO_GENERATIONS, false);
     restore();
-    assert_int_equal(log_wal_replay("/data", "gone", shard.error, sizeof shard.error),
+    assert_int_equal(log_wal_replay("/data", "gone", NULL, shard.error, sizeof shard.error),
                      WAL_LOGS_MISSING);
     assert_int_equal(wal_salvage("/data", "gone", true, shard.error, sizeof shard.error), 0);
     assert_kept(&world.crashed, ".damaged-1");
-    assert_int_equal(log_wal_replay("/data", "gone", shard.error, sizeof shard.error), 0);
+    assert_int_equal(log_wal_replay("/data", "gone", NULL, shard.error, sizeof shard.error), 0);
     forget();
 }
 

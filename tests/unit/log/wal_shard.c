@@ -75,7 +75,7 @@ void produce(size_t bytes)
 
 int replay(void)
 {
-    return log_wal_replay("/data", "groups", shard.error, sizeof shard.error);
+    return log_wal_replay("/data", "groups", NULL, shard.error, sizeof shard.error);
 }
 
 void make_state_version_1(void)
