@@ -8,6 +8,8 @@
 #include "redrive/run.h"
 #include "wire/alter_share_group_offsets.h"
 
+#include <stdlib.h>
+
 #define ALTER_SHARE_GROUP_OFFSETS_VERSION 0
 /* A broker that does not know the tagged fields refuses this start offset, and resets nothing. */
 #define INVALID_START_OFFSET (-2)
@@ -48,8 +50,8 @@ static bool release(struct run *run, const struct parking *parking, int32_t coun
     struct alter_share_group_offsets_request_partition partition = {
         .partition_index = parking->partition,
         .start_offset = INVALID_START_OFFSET,
-        .unpark_count = count,
-        .keep_count = parking->count - count};
+        .unpark_count = count};
+    arc4random_buf(&partition.unpark_id, sizeof partition.unpark_id);
     struct alter_share_group_offsets_request_topic topic = {wire_string_from(parking->topic),
                                                             &partition, 1};
     const struct alter_share_group_offsets_request request = {.group_id =
@@ -68,10 +70,9 @@ static bool release(struct run *run, const struct parking *parking, int32_t coun
             run->error = response.error_code;
         } else if (response.responses_count == 1 && response.responses->partitions_count == 1) {
             run->error = response.responses->partitions->error_code;
+            run->result->released += response.responses->partitions->unpark_count;
         }
     } while (run_retries(run, &deadline_ms));
-    /* The response's unpark_count is 0 if an earlier attempt has released the jobs. */
-    run->result->released += run->error == WIRE_ERROR_NONE ? count : 0;
     return run_check(run, parking->topic);
 }
 

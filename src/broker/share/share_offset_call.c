@@ -56,7 +56,7 @@ static void send_order(const struct leader_call *head, uint32_t broker_id)
         .with_state = call->state_arena != NULL,
         .is_added = call->is_added,
         .unpark_count = call->unpark_count,
-        .parked = call->keep_count,
+        .unpark_id = call->unpark_id,
     };
     share_message_send(head->shard, broker_id, &order);
 }

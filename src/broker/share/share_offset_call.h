@@ -67,9 +67,8 @@ struct share_offset_call {
     uint64_t member;  /* for SHARE_OFFSET_ACKNOWLEDGE */
     /* For SHARE_OFFSET_UNPARK: the most records to release, and afterwards their number. */
     int32_t unpark_count;
-    /* For SHARE_OFFSET_UNPARK: so many records stay parked.  A call is repeated after a lost
-     * answer, and would otherwise release unpark_count records again. */
-    int32_t keep_count;
+    /* For SHARE_OFFSET_UNPARK: lets the leader recognize a repeat after a lost answer; 0: none. */
+    int64_t unpark_id;
     bool is_added; /* for SHARE_OFFSET_INITIALIZE: a new state begins at offset 0 */
     /* Called once, within eight seconds, and never from inside share_offset_call_start().  Errors:
      *   NONE

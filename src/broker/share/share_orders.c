@@ -8,7 +8,6 @@
  * Locality: the shard of the partition.
  */
 #include "base/memory.h"
-#include "base/min_max.h"
 #include "broker/share/share_partition.h"
 #include "broker/state/broker_shard.h"
 
@@ -28,7 +27,7 @@ struct order {
     uint64_t member;
     int32_t state_epoch;
     int32_t unpark_count; /* the most records to release, and with is_done the released ones */
-    int32_t keep_count;
+    int64_t unpark_id;
     bool wants_state;
     bool is_added;
     bool is_done; /* but for the flush */
@@ -122,6 +121,15 @@ static void take_state(struct share_partition *share, struct wire_bytes value)
     arena_free(&arena);
 }
 
+static void unpark(struct share_partition *share, struct order *order)
+{
+    if (order->unpark_id == 0 || order->unpark_id != share->unpark_id) {
+        share->unpark_id = order->unpark_id;
+        share->unpark_count = (int32_t)share_window_unpark(&share->window, order->unpark_count);
+    }
+    order->unpark_count = share->unpark_count;
+}
+
 static void serve(struct share_partition *share, struct order *order)
 {
     bool replaces = order->action == SHARE_OFFSET_RESET || order->action == SHARE_OFFSET_DELETE;
@@ -144,9 +152,7 @@ static void serve(struct share_partition *share, struct order *order)
             }
             take_state(share, (struct wire_bytes){order->state, order->state_bytes});
         } else if (order->action == SHARE_OFFSET_UNPARK) {
-            int64_t surplus = share_window_parked(&share->window) - order->keep_count;
-            order->unpark_count =
-                (int32_t)share_window_unpark(&share->window, min_i64(order->unpark_count, surplus));
+            unpark(share, order);
         }
         order->is_done = true;
         if (share_partition_await_save(share, &order->save)) {
@@ -214,7 +220,7 @@ void share_orders_take(struct broker_shard *shard, const struct share_message *m
                             .member = (uint64_t)body->member,
                             .state_epoch = body->state_epoch,
                             .unpark_count = body->unpark_count,
-                            .keep_count = body->parked,
+                            .unpark_id = body->unpark_id,
                             .wants_state = body->with_state,
                             .is_added = body->is_added,
                             .state_bytes = state_bytes};

@@ -78,9 +78,11 @@ struct share_partition {
     int64_t hold_repeat_ms; /* share_holds_follow() proposes nothing before this time */
     int64_t record_bytes;   /* mean size of the records that were read last */
     struct io_timer timer;
-    struct list saves;   /* struct share_wait, by ascending version */
-    struct list fetches; /* struct share_wait, longest waiting first */
-    struct list orders;  /* share_orders.c */
+    struct list saves;    /* struct share_wait, by ascending version */
+    struct list fetches;  /* struct share_wait, longest waiting first */
+    struct list orders;   /* share_orders.c */
+    int64_t unpark_id;    /* of the last order that released parked records */
+    int32_t unpark_count; /* that order's result */
     struct time_search find;
     struct share_store {
         struct share_call call;
@@ -141,6 +143,12 @@ bool share_partition_cannot_save(const struct share_partition *share);
 /* Returns true when all changes are saved.  Otherwise wakes the wait when they are, or with
  * REQUEST_TIMED_OUT. */
 bool share_partition_await_save(struct share_partition *share, struct share_wait *wait);
+
+/* ---- share_fetch.c ---- */
+
+/* Lets the waiting fetches of a closed session acquire nothing.  They would take the records that
+ * it releases, which would cost these a further attempt. */
+void share_fetch_disarm(struct share_partition *share, uint64_t owner);
 
 /* ---- share_store.c ---- */
 

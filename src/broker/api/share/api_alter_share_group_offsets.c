@@ -166,7 +166,7 @@ void api_alter_share_group_offsets(struct request *request,
                               !share_state_starts_at(given->state, given->start_offset);
             items[work->change.offset_count].call.state = given->state;
             items[work->change.offset_count].call.unpark_count = given->unpark_count;
-            items[work->change.offset_count].call.keep_count = given->keep_count;
+            items[work->change.offset_count].call.unpark_id = given->unpark_id;
             offsets[work->change.offset_count++] =
                 (struct consumer_offset){.topic = topic->topic_name,
                                          .partition = given->partition_index,
