@@ -4,6 +4,7 @@
  * them.
  */
 #include "base/assert.h"
+#include "base/escape.h"
 #include "wire/field.h"
 
 #include <string.h>
@@ -36,6 +37,10 @@ void wire_write_string(struct wire_writer *writer, bool flexible, bool nullable,
     write_length(writer, flexible, nullable, true, value.length);
     if (value.length > 0) {
         wire_write_raw(writer, value.data, (size_t)value.length);
+        if (writer->mends_strings && writer->counted_bytes == 0) {
+            char *end = (char *)writer->buf->data + writer->buf->length_bytes;
+            escape_mend_utf8(end - value.length, (size_t)value.length);
+        }
     }
 }
 

@@ -45,6 +45,7 @@ struct wire_writer {
     /* Gets a string that is too long for the protocol; the message is useless then.  NULL: such a
      * string is a programming error. */
     struct wire_string *too_long;
+    bool mends_strings; /* wire_write_string() writes only valid UTF-8 */
 };
 
 void wire_writer_init(struct wire_writer *writer, size_t capacity_hint);

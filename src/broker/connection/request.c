@@ -159,6 +159,7 @@ void request_respond_with(struct request *request,
     struct wire_writer body;
     wire_writer_init(&body, RESPONSE_FIRST_BYTES);
     wire_writer_limit(&body, BUDGET_SMALL_BYTES, budget->limit_bytes);
+    body.mends_strings = request->mends_strings;
     encode(response, request->version, &body);
     if (body.counted_bytes > 0) {
         struct buf *buf = budget_new_buf(budget, wire_writer_length(&body) + body.counted_bytes);
@@ -169,6 +170,7 @@ void request_respond_with(struct request *request,
         }
         wire_writer_free(&body);
         body.buf = buf;
+        body.mends_strings = request->mends_strings;
         encode(response, request->version, &body);
     }
     finish(request, &body, false);
@@ -191,5 +193,8 @@ void request_drop(struct request *request, const char *reason)
 {
     require(reason != NULL);
     request->drop_reason = reason;
+    if (request->linked_node != NULL) {
+        list_remove(request->linked_node);
+    }
     finish(request, NULL, true);
 }

@@ -51,12 +51,18 @@ struct request {
     bool came_by_listener;   /* for clients; false also for forwarded requests and the admin port */
     uint64_t received_ns;
     struct quota_use quota;
-    bool wants_no_response;  /* Produce with acks=0: request_respond() sends nothing */
+    bool wants_no_response; /* Produce with acks=0: request_respond() sends nothing */
+    /* The response repeats names that other clients chose.  request_respond_with() makes them valid
+     * UTF-8, because one client id in Latin-1 would make it unreadable for a strict client. */
+    bool mends_strings;
     bool connection_is_gone; /* the client is gone; handlers that wait may stop early */
     void *state;             /* the handler's own; the handler frees it before it responds */
     /* Set by a handler that waits long.  Called when the connection is gone; the handler must still
      * respond. */
     void (*abandoned)(struct request *request);
+    /* A node in the arena that the handler has put into a list; may be NULL.  Any allocation can
+     * drop the request, which then takes the node out of that list. */
+    struct list_node *linked_node;
     struct request_faults *faults; /* NULL: the request runs under no rules (broker/fault) */
     const char *drop_reason;       /* why request_drop() ended the request */
     bool is_malformed;             /* the sender is at fault */

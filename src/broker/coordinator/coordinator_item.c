@@ -4,7 +4,6 @@
  */
 #include "broker/coordinator/coordinator_item.h"
 
-#include "base/escape.h"
 #include "base/map.h"
 #include "broker/connection/request.h"
 #include "broker/coordinator/coordinator.h"
@@ -151,9 +150,4 @@ bool coordinator_copy_text(struct arena *arena, struct wire_string *text)
         text->data = memcpy(copy, text->data, (size_t)text->length);
     }
     return copy != NULL;
-}
-
-void coordinator_mend_copy(struct wire_string copy)
-{
-    escape_mend_utf8((char *)copy.data, (size_t)copy.length);
 }

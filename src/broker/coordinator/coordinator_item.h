@@ -84,8 +84,5 @@ void coordinator_item_done_if_confirmed(struct coordinator_item *item, enum wire
 /* Replaces a text of the table, which may change before the response, by a copy.  Returns false
  * when the arena is exhausted. */
 bool coordinator_copy_text(struct arena *arena, struct wire_string *text);
-/* Makes such a copy valid UTF-8.  A strict client could otherwise not decode a listing that holds
- * another client's id in Latin-1. */
-void coordinator_mend_copy(struct wire_string copy);
 
 #endif

@@ -446,6 +446,7 @@ void share_release(struct broker_shard *shard, struct wire_string group_id, uint
     struct share_partition *share;
     size_t position = 0;
     while (group != NULL && (share = map_next(&group->partitions, &position)) != NULL) {
+        share_fetch_disarm(share, owner);
         if (share->window.counts.acquired > 0) {
             share_partition_refresh(share);
             share_window_release(&share->window, owner);

@@ -97,6 +97,10 @@ def test_an_id_that_is_not_utf_8_spoils_no_listing(make_cluster):
     assert {group["group_id"] for group in client.ask("list_groups", 0)["groups"]} == {"caf?", "café\u2028"}
     assert {row["transactional_id"] for row in client.ask("list_transactions", 0)["transaction_states"]} == {
         "caf?", "café\u2028", "plain"}
+    client.client_id = b"caf\xe9"
+    assert not first_error(client.ask("join_group", 2, group_id="good", session_timeout_ms=60000, rebalance_timeout_ms=60000,
+                                      protocol_type="consumer", protocols=[{"name": "range"}]))
+    assert client.ask("describe_groups", 0, groups=["good"])["groups"][0]["members"][0]["client_id"] == "caf?"
     assert "caf\\xe9" in cluster.tool("group", "list", "-o", "table").stdout
     assert "caf\\xe9" in cluster.tool("transaction", "list", "-o", "table").stdout
 

@@ -117,16 +117,14 @@ def test_a_fetch_that_outlives_its_session_keeps_no_records(make_queue):
     worker = queue.worker()
     queue.send(1)
     assert worker.take() == [(0, 0, 1)]
-    assert worker.acknowledge((0, 0, ACCEPT)) == 0
     waiting, worker.client = worker.client, queue.worker().client
     waiting.post("share_fetch", 2, group_id=queue.name, member_id=worker.member, share_session_epoch=worker.epoch,
                  max_records=9, min_bytes=1, max_wait_ms=30000)
     worker.epoch += 1
     wait_for(lambda: worker.acknowledge() == 0, "the fetch has used its epoch")
     assert worker.acknowledge(share_session_epoch=-1) == 0
-    queue.send(1)
-    waiting.take("share_fetch", 2)
-    assert queue.worker().take_offsets(1)[0][0] == 1
+    assert not ranges(partition for topic in waiting.take("share_fetch", 2)["responses"] for partition in topic["partitions"])
+    assert queue.worker().take() == [(0, 0, 2)]
 
 
 def test_a_session_that_moves_between_shards_keeps_the_records_of_its_waiting_fetch(make_queue):

@@ -247,11 +247,36 @@ static void the_deadline_stops_all_parts(void **state)
     run_until_stopped(NULL);
 }
 
+static void finish_dropped(struct request *request, struct wire_writer *body, bool close_connection)
+{
+    assert_null(body);
+    assert_true(close_connection);
+    assert_false(list_is_linked(request->linked_node));
+}
+
+static void test_a_request_without_memory_for_its_parts_leaves_its_list(void **state)
+{
+    (void)state;
+    static const struct scatter_type type = {.perform_item = perform_at_once,
+                                             .part_bytes = 1 << 20};
+    struct list list;
+    struct list_node node;
+    list_init(&list);
+    list_node_init(&node);
+    list_append(&list, &node);
+    world.request.linked_node = &node;
+    world.request.finish = finish_dropped;
+    scatter_send(&world.scatter, &type, gathered);
+    assert_non_null(world.request.drop_reason);
+    assert_true(list_is_empty(&list));
+}
+
 #define TEST(function) cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(test_a_request_without_memory_for_its_parts_leaves_its_list),
         TEST(each_shard_performs_its_own_items),
         TEST(the_quota_of_the_request_pays_for_the_other_shard),
         TEST(all_duplicates_are_refused),

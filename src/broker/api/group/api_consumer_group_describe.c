@@ -104,6 +104,7 @@ static void respond(struct scatter *scatter)
             group->authorized_operations = access_group_operations(request, group->group_id);
         }
     }
+    request->mends_strings = true;
     consumer_group_describe_respond(request, &response);
 }
 

@@ -78,6 +78,7 @@ static void respond(struct scatter *scatter)
             return;
         }
     }
+    scatter->request->mends_strings = true;
     describe_groups_respond(scatter->request, &response);
 }
 

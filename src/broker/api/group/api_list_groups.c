@@ -54,11 +54,6 @@ static void respond(struct scatter *scatter)
             }
         }
     }
-    bool wants_exact_ids = container_of(scatter, struct list_work, scatter)->body->wants_exact_ids;
-    for (int32_t i = 0; i < response.groups_count && !wants_exact_ids; i++) {
-        coordinator_mend_copy(response.groups[i].group_id);
-        coordinator_mend_copy(response.groups[i].protocol_type);
-    }
     list_groups_respond(request, &response);
 }
 
@@ -143,6 +138,7 @@ void api_list_groups(struct request *request, struct list_groups_request *body)
     struct list_work *work = request_allocate(request, 1, sizeof *work);
     if (work != NULL) {
         work->body = body;
+        request->mends_strings = !body->wants_exact_ids;
         scatter_send_to_all(&work->scatter, request, &type, respond);
     }
 }

@@ -85,6 +85,7 @@ static void respond(struct scatter *scatter)
             finish(scatter, &items[i], &response.groups[response.groups_count++]);
         }
     }
+    scatter->request->mends_strings = true;
     streams_group_describe_respond(scatter->request, &response);
 }
 

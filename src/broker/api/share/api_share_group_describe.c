@@ -98,6 +98,7 @@ static void respond(struct scatter *scatter)
             group->authorized_operations = access_group_operations(request, group->group_id);
         }
     }
+    request->mends_strings = true;
     share_group_describe_respond(request, &response);
 }
 

@@ -89,6 +89,7 @@ void share_session_release(struct broker_shard *shard, struct wire_string group_
 void share_session_watch(struct share_visit *visit)
 {
     list_append(&visit->request->shard->share_visits, &visit->node);
+    visit->request->linked_node = &visit->node;
 }
 
 void share_session_unwatch(struct share_visit *visit, bool has_acquired)

@@ -105,10 +105,7 @@ static void respond(struct pattern_job *match)
     response->transaction_states = match->items;
     response->transaction_states_count =
         response->error_code == WIRE_ERROR_NONE ? (int32_t)match->count : 0;
-    for (int32_t i = 0; i < response->transaction_states_count && !listing->body->wants_exact_ids;
-         i++) {
-        coordinator_mend_copy(response->transaction_states[i].transactional_id);
-    }
+    listing->scatter.request->mends_strings = !listing->body->wants_exact_ids;
     list_transactions_respond(listing->scatter.request, response);
 }
 
