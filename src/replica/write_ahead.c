@@ -35,8 +35,8 @@ bool replica_replay_write_ahead(const char *data_directory, bool may_be_refilled
     find_only_copies(data_directory, &only_copies.by_number);
     int result = log_wal_replay(data_directory, LOGS_FOLDER, is_loss_accepted ? NULL : &only_copies,
                                 error, error_size);
+    bool may_lose = (may_be_refilled && only_copies.by_number.count == 0) || is_loss_accepted;
     map_free(&only_copies.by_number);
-    bool may_lose = may_be_refilled || is_loss_accepted;
     bool salvages = result == -EBADMSG ? may_lose : result == WAL_LOGS_MISSING && is_loss_accepted;
     /* The salvage removes the evidence, so the doubt must be durable first. */
     if (!salvages || commit_checkpoint_doubt_all(data_directory) < 0) {

@@ -13,6 +13,7 @@ import time
 
 import pytest
 
+from admin.test_health_of_configs import problems
 from cluster import wait_for
 from levels import NEWEST, wait_for_level
 from messages import Client, batch, batches, crc32c
@@ -586,6 +587,22 @@ def test_a_single_broker_names_its_loss_and_serves_again_with_the_files(single, 
     assert wait_for(lambda: stored_numbers(broker), "the records") == [list(range(EARLY + LATE))]
 
 
+def test_health_names_an_only_replica_that_runs_with_a_damaged_batch(make_cluster):
+    cluster = make_cluster(size=1, **KEYS).start()
+    cluster.tool("topic", "create", "t", "-p", 1, "-c", "segment.ms=1")
+    for value in "first", "precious", "last":
+        cluster.tool("produce", "t", "-v", value)
+    broker = cluster.brokers[1]
+    assert broker.stop() == 0
+    for path in broker.directory.glob("groups/1001/*.log"):
+        path.write_bytes(path.read_bytes().replace(b"precious", b"precioux"))
+    cluster.start()
+    cluster.tool("consume", "t", "--exit", "--timeout-ms", 1000, check=False)
+    assert "Broker 1 has 1 replica with data" in wait_for(lambda: problems(cluster).get("replica_damaged"), "the warning")
+    cluster.tool("topic", "delete", "t", "--yes")
+    wait_for(lambda: "replica_damaged" not in problems(cluster), "its end")
+
+
 def test_a_single_broker_goes_on_when_its_operator_accepts_the_loss(single):
     broker, older = single
     (folder,) = (path for path in (broker.directory / "groups").iterdir() if path.name != "1")
@@ -596,19 +613,28 @@ def test_a_single_broker_goes_on_when_its_operator_accepts_the_loss(single):
     broker.wait_for_log(f"its only replica goes on from offset {EARLY},")
 
 
+FILES_OF_ONLY_REPLICAS = {
+    "no folders": ("groups/100?", "is missing or cut short; put it back"),
+    "no segments": ("groups/100?/*.log", "is missing or cut short; put it back"),
+    "short segments": ("groups/100?/*.log", "is missing or cut short; put it back"),
+    "no stream": ("wal/?.[01]", "the write-ahead stream is damaged"),
+}
+
+
 @pytest.mark.parametrize("size", [1, 3])
-@pytest.mark.parametrize("accident", ["no folders", "no segments", "short segments"])
+@pytest.mark.parametrize("accident", FILES_OF_ONLY_REPLICAS)
 def test_a_broker_keeps_its_wal_until_the_files_of_only_replicas_are_back(make_cluster, accident, size):
     cluster = make_cluster(size=size, **KEYS)
     wait_for_level(cluster.start(), NEWEST)
     broker = cluster.brokers[1]
     leave_records_in_the_wal(cluster, broker, restarts=True)
-    paths = list((broker.directory / "groups").glob("100?" if accident == "no folders" else "100?/*.log"))
+    pattern, words = FILES_OF_ONLY_REPLICAS[accident]
+    paths = list(broker.directory.glob(pattern))
     away = [path.rename(cluster.directory / f"away{number}") for number, path in enumerate(paths)]
     for path in paths if accident == "short segments" else []:
         path.write_bytes(b"")
     broker.start()
-    assert broker.ended() == 2 and "is missing or cut short; put it back" in broker.log()
+    assert broker.ended() == 2 and words in broker.log()
     for path, place in zip(away, paths, strict=True):
         path.rename(place)
     broker.start()
