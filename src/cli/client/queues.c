@@ -76,9 +76,6 @@ int16_t queues_find_unused(struct admin_client *admin, struct admin_broker *coor
         if (error != WIRE_ERROR_NONE && error != WIRE_ERROR_GROUP_ID_NOT_FOUND && !is_hidden) {
             return error;
         }
-        if (!admin_expect(admin, wire_string_same(response.groups[i].group_id, names[i]))) {
-            return WIRE_ERROR_NETWORK_EXCEPTION;
-        }
         queues[i].has_had_members = is_hidden || response.groups[i].group_epoch > FIRST_GROUP_EPOCH;
     }
     return WIRE_ERROR_NONE;

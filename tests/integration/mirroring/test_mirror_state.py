@@ -73,6 +73,15 @@ def test_a_queue_whose_offsets_have_never_come_skips_no_job(pair):
     assert pair.shell("flotilla mirror promote --force backlog >&2; flotilla consume backlog --share latecomers --count 2") == "b\nc\n"
 
 
+def test_a_queue_whose_id_is_not_utf_8_is_mirrored(pair):
+    pair.source.create_topic("latin")
+    pair.write("latin", "a", "b")
+    pair.source.tool("queue", "reset", "caf\udce9", "--topic", "latin", "--to", 1, "-o", "table")
+    for _ in range(2):
+        pair.catch_up("latin")
+    assert pair.shell("flotilla mirror promote --force latin >&2; flotilla consume latin --share $(printf 'caf\\351') --count 1") == "b\n"
+
+
 def test_input_that_an_application_has_deleted_stays_until_its_results_are_copied(pair):
     for topic in ("repartition", "counts"):
         pair.source.create_topic(topic)
