@@ -123,11 +123,16 @@ static void take_state(struct share_partition *share, struct wire_bytes value)
 
 static void unpark(struct share_partition *share, struct order *order)
 {
-    if (order->unpark_id == 0 || order->unpark_id != share->unpark_id) {
-        share->unpark_id = order->unpark_id;
-        share->unpark_count = (int32_t)share_window_unpark(&share->window, order->unpark_count);
+    struct share_unparking *last = share->unparkings;
+    for (size_t i = 0; i < SHARE_UNPARKINGS_MAX && order->unpark_id != 0; i++) {
+        if (last[i].id == order->unpark_id) {
+            order->unpark_count = last[i].count;
+            return;
+        }
     }
-    order->unpark_count = share->unpark_count;
+    order->unpark_count = (int32_t)share_window_unpark(&share->window, order->unpark_count);
+    memmove(last + 1, last, (SHARE_UNPARKINGS_MAX - 1) * sizeof *last);
+    *last = (struct share_unparking){order->unpark_id, order->unpark_count};
 }
 
 static void serve(struct share_partition *share, struct order *order)

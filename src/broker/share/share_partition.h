@@ -27,6 +27,7 @@
 
 /* Outlasts the election of a share coordinator. */
 #define SHARE_SAVE_WAIT_NS (10 * NS_PER_SECOND)
+#define SHARE_UNPARKINGS_MAX 4
 
 enum share_phase { SHARE_LOADING, SHARE_ABSENT, SHARE_READY, SHARE_DELETING, SHARE_GONE };
 
@@ -78,11 +79,14 @@ struct share_partition {
     int64_t hold_repeat_ms; /* share_holds_follow() proposes nothing before this time */
     int64_t record_bytes;   /* mean size of the records that were read last */
     struct io_timer timer;
-    struct list saves;    /* struct share_wait, by ascending version */
-    struct list fetches;  /* struct share_wait, longest waiting first */
-    struct list orders;   /* share_orders.c */
-    int64_t unpark_id;    /* of the last order that released parked records */
-    int32_t unpark_count; /* that order's result */
+    struct list saves;   /* struct share_wait, by ascending version */
+    struct list fetches; /* struct share_wait, longest waiting first */
+    struct list orders;  /* share_orders.c */
+    struct share_unparking {
+        int64_t id;
+        int32_t count;
+    } unparkings[SHARE_UNPARKINGS_MAX]; /* the last orders that released parked records, newest
+                                           first */
     struct time_search find;
     struct share_store {
         struct share_call call;

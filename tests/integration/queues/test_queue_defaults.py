@@ -140,14 +140,15 @@ def test_a_repeated_release_of_parked_jobs_releases_no_more(cluster, topic_name)
     worker = queue.worker()
     assert worker.take() == [(0, 4, 1)]
     succeed(worker.acknowledge((0, 4, REJECT)))
-    topics = [{"topic_name": queue.name, "partitions": [{"partition_index": 0, "start_offset": -2, "unpark_count": 2, "unpark_id": 7}]}]
-    for parked in 3, 5:
-        response = ask(queue, "alter_share_group_offsets", 0, group_id=queue.name, unparks_records=True, topics=topics)
-        assert response["responses"][0]["partitions"][0]["unpark_count"] == 2
-        assert described(cluster, queue)["parked"] == parked
-        if parked == 3:
-            assert worker.take() == [(0, 1, 1)]
-            succeed(worker.acknowledge((0, 1, REJECT)))
+
+    def release(unpark_id):
+        response = ask(queue, "alter_share_group_offsets", 0, group_id=queue.name, unparks_records=True, topics=[
+            {"topic_name": queue.name, "partitions": [{"start_offset": -2, "unpark_count": 2, "unpark_id": unpark_id}]}])
+        return response["responses"][0]["partitions"][0]["unpark_count"], described(cluster, queue)["parked"]
+    assert release(7) == (2, 3)
+    assert worker.take() == [(0, 1, 1)]
+    succeed(worker.acknowledge((0, 1, REJECT)))
+    assert [release(7), release(8), release(7), release(8)] == [(2, 5), (2, 3), (2, 3), (2, 3)]
 
 
 def test_a_queue_begins_where_it_was_configured(cluster, topic_name):
