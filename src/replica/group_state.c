@@ -45,6 +45,7 @@ static void count(struct replica_group *group, enum replica_group_state from,
                 (uint64_t)(to == GROUP_RUNNING) - (uint64_t)(from == GROUP_RUNNING));
     counter_add(&stats->groups_failed,
                 (uint64_t)(to == GROUP_FAILED) - (uint64_t)(from == GROUP_FAILED));
+    counter_add(&stats->groups_damaged, -(uint64_t)(group->is_damaged && from == GROUP_RUNNING));
     bool is_leaderless = to == GROUP_RUNNING;
     counter_add(&stats->groups_leaderless,
                 (uint64_t)is_leaderless - (uint64_t)group->is_leaderless);

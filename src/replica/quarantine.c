@@ -44,6 +44,7 @@ void replica_group_damaged(struct replica_group *group, const char *reason)
     counter_add(&group->manager->stats.corrupt_reads, 1);
     if (!group->is_damaged) {
         group->is_damaged = true;
+        counter_add(&group->manager->stats.groups_damaged, 1);
         trace_error("group %llu: its data on this broker is damaged: %s",
                     (unsigned long long)group->id, reason);
     }

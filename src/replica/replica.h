@@ -381,7 +381,8 @@ struct replica_stats {
     struct counter groups_leading;
     struct counter groups_leaderless;
     struct counter groups_failed;
-    struct counter corrupt_reads; /* reads that met damage in a group's log */
+    struct counter groups_damaged; /* of the running ones */
+    struct counter corrupt_reads;  /* reads that met damage in a group's log */
     struct counter replicas_quarantined;
     struct counter diverged_directories; /* a gauge */
     struct counter replicas_rejoined;    /* empty replicas that got their vote back */

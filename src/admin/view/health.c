@@ -35,6 +35,7 @@ enum problem {
     UNDER_REPLICATED,
     WITHOUT_VOTE,
     REPLICAS_FAILED,
+    REPLICAS_DAMAGED,
     DISK_LOW,
     UPLOADS_BEHIND,
     CERTIFICATE_EXPIRES,
@@ -105,6 +106,9 @@ static const struct problem_row {
                       "recover --newest-copy` at the other one's broker."},
     [REPLICAS_FAILED] = {"replicas_failed", false,
                          "The broker's log names the Raft group and the cause."},
+    [REPLICAS_DAMAGED] = {"replica_damaged", false,
+                          "The broker's log names the partition. The broker replaces the replica "
+                          "as soon as other replicas can fill it."},
     [BACKUP_FAILED] = {"backup_failed", false,
                        "The broker's log names the cause. Then run `flotilla backup create`."},
     [BACKUP_OVERDUE] = {"backup_overdue", false,
@@ -227,6 +231,11 @@ static void check_report(struct findings *findings, const struct view_broker *br
         add_problem(findings, REPLICAS_FAILED,
                     "Broker %u has stopped %" PRId64 " replica%s after an error.", broker->id,
                     broker->failed_replicas, text_plural(broker->failed_replicas));
+    }
+    if (broker->damaged_replicas > 0) {
+        add_problem(findings, REPLICAS_DAMAGED,
+                    "Broker %u has %" PRId64 " replica%s with data that it cannot read.",
+                    broker->id, broker->damaged_replicas, text_plural(broker->damaged_replicas));
     }
     if (broker->diverged_directories > 0) {
         add_problem(findings, REPLICAS_DIVERGED,

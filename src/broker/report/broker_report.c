@@ -301,6 +301,7 @@ static void begin_report(struct scatter_part *part)
         .is_short_of_room = shard->is_short_of_space,
         .connections = (int32_t)counter_read(&shard->stats.connections_open),
         .failed_replicas = (int32_t)counter_read(&replica_stats(shard->replicas)->groups_failed),
+        .damaged_replicas = (int32_t)counter_read(&replica_stats(shard->replicas)->groups_damaged),
         .diverged_directories =
             (int32_t)counter_read(&replica_stats(shard->replicas)->diverged_directories),
         .upload_lag_ms = (int64_t)counter_read(&shard->stats.tier.upload_lag_ms),
