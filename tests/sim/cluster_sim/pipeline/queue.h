@@ -54,7 +54,8 @@ struct job {
 
 struct queue_worker {
     struct actor actor;
-    int32_t epochs[CLIENT_BROKERS_MAX]; /* of its share sessions */
+    int32_t epochs[CLIENT_BROKERS_MAX];      /* of its share sessions */
+    uint32_t unanswered[CLIENT_BROKERS_MAX]; /* requests that may still reach each broker */
     uint32_t broker;
     uint64_t asked_ms;
     uint64_t reigns[PIPELINE_PARTITIONS_MAX]; /* when it asked */

@@ -52,16 +52,21 @@ static void let_all_go(struct queue_worker *worker)
 
 /* ---- Answers ---- */
 
-/* Returns false when the session is gone. */
+/* Returns false when the session is gone.  A session serves any connection, so each request that
+ * the worker has given up on may arrive late, and use an epoch of the worker's next session. */
 static bool take_session_error(struct queue_worker *worker, int16_t error)
 {
     int32_t *epoch = &worker->epochs[worker->broker];
+    uint32_t *unanswered = &worker->unanswered[worker->broker];
+    --*unanswered;
     if (error == WIRE_ERROR_NONE) {
         job_session_lasted(worker);
         *epoch = worker->is_closing ? 0 : *epoch + 1;
         return true;
     }
-    if (error != WIRE_ERROR_SHARE_SESSION_NOT_FOUND) {
+    if (error == WIRE_ERROR_INVALID_SHARE_SESSION_EPOCH && *unanswered > 0) {
+        --*unanswered;
+    } else if (error != WIRE_ERROR_SHARE_SESSION_NOT_FOUND) {
         actor_reject(&worker->actor, error);
     }
     actor_retry(&worker->actor);
@@ -207,6 +212,7 @@ static void send_to_leader(struct queue_worker *worker, struct wire_writer *writ
     for (uint32_t i = 0; i < worker->actor.plan->partitions; i++) {
         worker->reigns[i] = reign_of(worker, i);
     }
+    worker->unanswered[worker->broker]++;
     actor_expose(&worker->actor, worker->broker, 2);
     actor_send(&worker->actor, worker->broker, writer, answer);
 }
