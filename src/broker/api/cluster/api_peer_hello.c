@@ -85,6 +85,18 @@ static enum cluster_directory_verdict judge_directory(const struct broker_shard 
     return has_successor ? CLUSTER_DIRECTORY_REPLACED : verdict;
 }
 
+/* A link counts as responding for seconds after a power cut of the successor's machine.  A disk
+ * that returns so soon must not be refused for good, so its broker dials again until a ping has
+ * told. */
+static bool is_successor_in_doubt(const struct broker_shard *shard, uint32_t broker_id,
+                                  const struct cluster_directory *directory)
+{
+    return given_up_directories_judge(shard, broker_id, directory) == CLUSTER_DIRECTORY_DISPLACED &&
+           judge_directory(shard, broker_id, directory) == CLUSTER_DIRECTORY_REPLACED &&
+           peer_link_status(shard->links, broker_id)->overdue_ns <
+               io_now_ns(shard->loop) + PEER_LINK_RESPONSE_NS - PEER_LINK_PING_NS / 2;
+}
+
 void api_peer_hello(struct request *request, struct peer_hello_request *hello)
 {
     struct cluster_directory directory;
@@ -109,6 +121,10 @@ void api_peer_hello(struct request *request, struct peer_hello_request *hello)
     if (hello->shard_count == 0 || hello->shard_count > SHARDS_MAX ||
         hello->shard_id >= hello->shard_count) {
         peer_hello_refuse(request, stream, "impossible shard");
+        return;
+    }
+    if (is_successor_in_doubt(request->shard, hello->broker_id, &directory)) {
+        request_drop(request, "the process that took its broker id may have ended");
         return;
     }
     enum cluster_directory_verdict directory_verdict =
