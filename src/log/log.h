@@ -141,6 +141,9 @@ struct log_stream *log_stream_new(struct io_loop *loop);
 void log_stream_set_files(struct log_stream *stream, struct io_file_pool *files);
 /* Shares the measurements of the disk with other streams.  They outlive this one. */
 void log_stream_set_costs(struct log_stream *stream, struct log_disk_costs *costs);
+/* Adds this time to the age of every segment's last append.  The monotonic clock measures that age,
+ * and would otherwise ignore a clock that fault injection has advanced. */
+void log_stream_advance_ages(struct log_stream *stream, uint64_t lead_ns);
 void log_stream_free(struct log_stream *stream);
 
 /* One log's part of a submit: everything appended or truncated since its previous submit, and

@@ -24,12 +24,11 @@ static bool is_unwanted(const struct log *log, const struct log_segment *segment
     if (log->next_offset - segment->end_offset < retention->kept_offsets) {
         return false;
     }
-    bool is_old =
-        retention->retention_ms >= 0 &&
-        log_segment_age_ms(segment, now_ms, io_now_ns(log->stream->loop)) > retention->retention_ms;
+    uint64_t now_ns = io_now_ns(log->stream->loop) + log->stream->age_lead_ns;
+    bool is_old = retention->retention_ms >= 0 &&
+                  log_segment_age_ms(segment, now_ms, now_ns) > retention->retention_ms;
     is_old = is_old || (retention->caps_timestamps && retention->retention_ms >= 0 &&
-                        log_segment_idle_ms(segment, now_ms, io_now_ns(log->stream->loop)) >
-                            retention->retention_ms);
+                        log_segment_idle_ms(segment, now_ms, now_ns) > retention->retention_ms);
     bool is_much = retention->retention_bytes >= 0 &&
                    size_bytes - segment->size_bytes >= (uint64_t)retention->retention_bytes;
     return is_old || is_much;

@@ -60,6 +60,11 @@ void log_stream_set_files(struct log_stream *stream, struct io_file_pool *files)
     stream->files = files;
 }
 
+void log_stream_advance_ages(struct log_stream *stream, uint64_t lead_ns)
+{
+    stream->age_lead_ns = lead_ns;
+}
+
 void log_stream_set_costs(struct log_stream *stream, struct log_disk_costs *costs)
 {
     require(stream->submission_count == 0);

@@ -36,6 +36,7 @@ struct log_stream {
     struct io_file_pool *files;   /* any thread; NULL: files stay open */
     struct log_disk_costs *costs; /* of all shards, or own_costs */
     struct log_disk_costs own_costs;
+    uint64_t age_lead_ns; /* see log_stream_advance_ages() */
     struct log_queue queues[LOG_QUEUE_KINDS];
     struct list running_jobs; /* oldest first */
     struct log_submission *submissions;

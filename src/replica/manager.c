@@ -175,6 +175,11 @@ void replica_manager_recycle_segments(struct replica_manager *manager, uint64_t 
     log_stream_recycle(manager->stream, recycle_ms);
 }
 
+void replica_manager_advance_ages(struct replica_manager *manager, uint64_t lead_ms)
+{
+    log_stream_advance_ages(manager->stream, lead_ms * NS_PER_MS);
+}
+
 void replica_manager_allow_reserve(struct replica_manager *manager, uint64_t bytes)
 {
     manager->reserve_bytes = bytes;

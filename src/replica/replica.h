@@ -141,6 +141,8 @@ void replica_manager_refuse_data(struct replica_manager *manager, bool refuses);
 void replica_manager_allow_reserve(struct replica_manager *manager, uint64_t bytes);
 /* See log_stream_recycle(). */
 void replica_manager_recycle_segments(struct replica_manager *manager, uint64_t recycle_ms);
+/* See log_stream_advance_ages(). */
+void replica_manager_advance_ages(struct replica_manager *manager, uint64_t lead_ms);
 
 /* While set, the replicas here campaign one election timeout later, so that others win if they can.
  */

@@ -49,6 +49,7 @@ static void install(struct broker_shard *shard, void *data)
     fault_rules_release(shard->fault_rules);
     shard->fault_rules = faults->rules;
     shard->age_lead_ms = faults->age_lead_ms;
+    replica_manager_advance_ages(shard->replicas, (uint64_t)faults->age_lead_ms);
 }
 
 /* Takes over the document, which is the response when every shard has answered. */

@@ -75,7 +75,8 @@ static bool is_settled(const struct log *log, const struct log_segment *segment,
 
 static int64_t age_ms(const struct log *log, const struct log_segment *segment, int64_t now_ms)
 {
-    return log_segment_age_ms(segment, now_ms, io_now_ns(log->stream->loop));
+    return log_segment_age_ms(segment, now_ms,
+                              io_now_ns(log->stream->loop) + log->stream->age_lead_ns);
 }
 
 /* Returns how many segments, counted from the beginning, may be compacted. */

@@ -419,6 +419,17 @@ def test_the_clock_makes_records_expire_and_a_cleaning_removes_them_at_once(lab)
     assert call(lab.broker, "POST", "/clean", {"topic": "absent"})[0] == 404
 
 
+def test_the_clock_ages_a_segment_that_was_written_before_and_after_a_restart(make_cluster):
+    cluster = make_cluster(size=1, fault_injection="true").start()
+    cluster.tool("topic", "create", "aging", "-p", 1)
+    cluster.tool("produce", "aging", "-v", "before")
+    assert cluster.brokers[1].stop() == 0
+    cluster.start().tool("produce", "aging", "-v", "after")
+    cluster.tool("fault", "advance-clock", "--by", "8d")
+    cluster.tool("fault", "clean", "aging")
+    assert cluster.tool("consume", "aging", "--exit").stdout == ""
+
+
 def test_the_clock_makes_committed_offsets_expire(lab):
     lab.prepare("forgetful", "forgetful")
     assert succeed(lab.broker, "POST", "/clock", {"advance_ms": 8 * DAY_MS}) == {"clock_ahead_ms": 8 * DAY_MS}
