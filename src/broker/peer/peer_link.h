@@ -63,13 +63,13 @@ struct peer_status {
     _Atomic uint64_t overdue_ns;      /* from then on the broker counts as down */
     _Atomic int64_t earliest_lead_ms; /* of the broker's time over the monotonic clock here */
     _Atomic int64_t latest_lead_ms;
-    uint64_t responded_ns;       /* or else the time at which the link was made */
-    uint64_t running_ns;         /* the last time at which the broker may have served */
-    uint64_t broken_since_ns;    /* with is_reached_by_others */
-    uint32_t round_trip_ms;      /* lasting */
-    uint32_t comparable_trip_ms; /* the same without the delay of a higher load */
-    struct uuid directory_id;    /* with is_attached */
-    uint32_t sent_bytes_per_ms;  /* from the last response, as the next */
+    _Atomic uint64_t responded_ns; /* or else the time at which the link was made */
+    uint64_t running_ns;           /* the last time at which the broker may have served */
+    uint64_t broken_since_ns;      /* with is_reached_by_others */
+    uint32_t round_trip_ms;        /* lasting */
+    uint32_t comparable_trip_ms;   /* the same without the delay of a higher load */
+    struct uuid directory_id;      /* with is_attached */
+    uint32_t sent_bytes_per_ms;    /* from the last response, as the next */
     uint32_t hot_trip_ms;
     uint32_t reached_count;   /* only on shard 0, as the next */
     uint32_t *reached;        /* the brokers that answer this broker */

@@ -93,8 +93,8 @@ static bool is_successor_in_doubt(const struct broker_shard *shard, uint32_t bro
 {
     return given_up_directories_judge(shard, broker_id, directory) == CLUSTER_DIRECTORY_DISPLACED &&
            judge_directory(shard, broker_id, directory) == CLUSTER_DIRECTORY_REPLACED &&
-           peer_link_status(shard->links, broker_id)->overdue_ns <
-               io_now_ns(shard->loop) + PEER_LINK_RESPONSE_NS - PEER_LINK_PING_NS / 2;
+           peer_link_status(shard->links, broker_id)->responded_ns + PEER_LINK_PING_NS / 2 <
+               io_now_ns(shard->loop);
 }
 
 void api_peer_hello(struct request *request, struct peer_hello_request *hello)
@@ -124,6 +124,7 @@ void api_peer_hello(struct request *request, struct peer_hello_request *hello)
         return;
     }
     if (is_successor_in_doubt(request->shard, hello->broker_id, &directory)) {
+        peer_links_ping_all_next(request->shard->links);
         request_drop(request, "the process that took its broker id may have ended");
         return;
     }
