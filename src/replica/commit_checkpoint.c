@@ -263,6 +263,7 @@ void commit_checkpoint_forget(struct commit_checkpoint *checkpoint, uint64_t raf
         return;
     }
     require(slot->group == NULL);
+    checkpoint->needs_sync |= slot->entry.is_only_voter;
     slot->entry = (struct commit_checkpoint_entry){0};
     list_remove(&slot->node);
     list_append(&checkpoint->unused, &slot->node);
