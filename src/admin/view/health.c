@@ -107,8 +107,8 @@ static const struct problem_row {
     [REPLICAS_FAILED] = {"replicas_failed", false,
                          "The broker's log names the Raft group and the cause."},
     [REPLICAS_DAMAGED] = {"replica_damaged", false,
-                          "The broker's log names the partition. The broker replaces the replica "
-                          "as soon as other replicas can fill it."},
+                          "The broker's log names the partition. Other replicas refill it. If it "
+                          "has none, put its files back, or delete the topic."},
     [BACKUP_FAILED] = {"backup_failed", false,
                        "The broker's log names the cause. Then run `flotilla backup create`."},
     [BACKUP_OVERDUE] = {"backup_overdue", false,
