@@ -11,7 +11,7 @@
  * manager is made.  A damaged stream puts all replicas in doubt instead of failing, if other
  * brokers may refill all of them or the operator has accepted the loss.  Only the operator can give
  * up a missing `groups` or a file of a partition's only replica, because these may come back.
- * Blocks. Returns false with a message in error. */
+ * Blocks.  Returns false with a message in error. */
 bool replica_replay_write_ahead(const char *data_directory, bool may_be_refilled,
                                 bool is_loss_accepted, char *error, size_t error_size);
 /* Lets the manager's groups use a write-ahead stream from now on.  salt is unpredictable. */

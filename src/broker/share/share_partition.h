@@ -82,11 +82,11 @@ struct share_partition {
     struct list saves;   /* struct share_wait, by ascending version */
     struct list fetches; /* struct share_wait, longest waiting first */
     struct list orders;  /* share_orders.c */
+    /* The last orders that released parked records, newest first. */
     struct share_unparking {
         int64_t id;
         int32_t count;
-    } unparkings[SHARE_UNPARKINGS_MAX]; /* the last orders that released parked records, newest
-                                           first */
+    } unparkings[SHARE_UNPARKINGS_MAX];
     struct time_search find;
     struct share_store {
         struct share_call call;

@@ -45,8 +45,8 @@ struct wal_only_copies {
  * stream unchanged, and wal_salvage() repairs them:
  *
  *     -EBADMSG          a file of a stream is missing, damaged or an older copy
- *     WAL_LOGS_MISSING  live generations hold bytes, but the folder of the logs is missing or
- * empty; or a file of an only copy is missing or ends before its live extents
+ *     WAL_LOGS_MISSING  live generations hold bytes, but the folder of the logs is missing or empty
+ *     WAL_LOGS_MISSING  a file of an only copy is missing, or ends before its live extents
  *
  * Missing or short files of other logs do not fail a replay.  only_copies may be NULL. */
 int log_wal_replay(const char *directory, const char *logs_folder,

@@ -246,8 +246,8 @@ static int check_missing_files(struct wal_replay *replay)
             char *path = path_of(replay, &replay->missing[i]);
             snprintf(replay->error, replay->error_size,
                      "cannot replay the write-ahead stream: %s is missing or cut short; put it "
-                     "back, or, only "
-                     "if it is lost for good, remove the file meta from the data directory",
+                     "back, or, only if it is lost for good, remove the file meta from the data "
+                     "directory",
                      path);
             memory_free(path);
             return WAL_LOGS_MISSING;
