@@ -33,9 +33,7 @@ struct target {
     struct io_file_pool *pool; /* its sync will follow; NULL: none */
     const struct wal_extent *extents;
     size_t extent_count;
-    bool stops_at_gaps;
-    bool is_only_copy;
-    bool is_missing; /* or the file of an only copy ends before its extents */
+    bool is_missing; /* or it ends before its extents */
     int result;
 };
 
@@ -150,8 +148,9 @@ static void write_target(void *item)
         result == 0 && target->pool != NULL && io_file_pool_add(target->pool, file, target->path);
     result = result < 0 ? result : io_file_modified_ms(file, &modified_ms);
     result = result < 0 ? result : io_file_size(file, &size);
-    size_t count = target->stops_at_gaps || target->is_only_copy ? count_before_gap(target, size)
-                                                                 : target->extent_count;
+    /* Bytes behind a gap would restore the size of a shortened file, and so hide its loss from the
+     * opening of its log. */
+    size_t count = count_before_gap(target, size);
     target->is_missing = count < target->extent_count;
     result = result < 0 ? result : write_extents(file, target->extents, count);
     if (result == 0) {
@@ -174,7 +173,7 @@ static bool is_only_copy(const struct wal_replay *replay, uint64_t log_number)
 }
 
 static int write_targets(struct wal_replay *replay, const struct wal_generation *generation,
-                         struct io_file_pool *pool, bool stops_at_gaps)
+                         struct io_file_pool *pool)
 {
     struct target targets[TARGETS_AT_ONCE];
     void *items[TARGETS_AT_ONCE];
@@ -184,11 +183,7 @@ static int write_targets(struct wal_replay *replay, const struct wal_generation 
         for (; count < TARGETS_AT_ONCE && next < generation->extent_count; count++) {
             const struct wal_extent *first = &generation->extents[next];
             targets[count] =
-                (struct target){.path = path_of(replay, first),
-                                .pool = pool,
-                                .extents = first,
-                                .stops_at_gaps = stops_at_gaps,
-                                .is_only_copy = is_only_copy(replay, first->log_number)};
+                (struct target){.path = path_of(replay, first), .pool = pool, .extents = first};
             items[count] = &targets[count];
             for (; next < generation->extent_count &&
                    compare_files(first, &generation->extents[next]) == 0;
@@ -200,7 +195,7 @@ static int write_targets(struct wal_replay *replay, const struct wal_generation 
         for (uint32_t i = 0; i < count; i++) {
             result = result < 0 ? result
                                 : wal_replay_checked(replay, targets[i].path, targets[i].result);
-            if (targets[i].is_missing && targets[i].is_only_copy) {
+            if (targets[i].is_missing && is_only_copy(replay, targets[i].extents[0].log_number)) {
                 array_reserve(replay->missing, replay->missing_capacity, replay->missing_count + 1);
                 replay->missing[replay->missing_count++] = targets[i].extents[0];
             }
@@ -273,8 +268,7 @@ static int check_logs_are_there(struct wal_replay *replay)
     return wal_replay_checked(replay, replay->logs_directory, result);
 }
 
-int wal_replay_write(struct wal_replay *replay, struct wal_generation *generation,
-                     bool stops_at_gaps)
+int wal_replay_write(struct wal_replay *replay, struct wal_generation *generation)
 {
     if (generation->extent_count == 0) {
         return 0;
@@ -292,7 +286,7 @@ int wal_replay_write(struct wal_replay *replay, struct wal_generation *generatio
     struct io_file_pool *pool =
         file_count > TARGETS_AT_ONCE ? io_file_pool_new(replay->logs_directory) : NULL;
     bool is_bulk = io_file_pool_sync_pays(pool, file_count);
-    result = write_targets(replay, generation, is_bulk ? pool : NULL, stops_at_gaps);
+    result = write_targets(replay, generation, is_bulk ? pool : NULL);
     if (result == 0 && is_bulk) {
         result = wal_replay_checked(replay, replay->logs_directory, io_file_pool_sync(pool));
     }
@@ -397,7 +391,7 @@ static int replay_generation(const struct reading *reading, uint64_t number,
         result = wal_replay_checked(reading->replay, path, result);
     } else {
         result = check_generation(reading, content, number, before, generation);
-        result = result < 0 ? result : wal_replay_write(reading->replay, generation, false);
+        result = result < 0 ? result : wal_replay_write(reading->replay, generation);
     }
     if (result == 0 && generation->torn_bytes > 0) {
         trace_warn("the write-ahead stream ends in a torn write, which is dropped: %s: %" PRIu32
