@@ -3,9 +3,10 @@
  * wal_replay.c -- writes the live generations of all write-ahead streams into the files of the
  * logs.
  *
- * Every extent holds bytes at their final place.  The order of the extents therefore does not
- * matter, and a replay that a crash interrupts is simply repeated.  Bytes that a file seems to have
- * are written all the same: after a failed sync the page cache shows more than the disk has.
+ * Every extent holds bytes at their final place, so a replay that a crash interrupts is simply
+ * repeated.  Extents are written by ascending position, so a gap shows a shortened file.  Bytes
+ * that a file seems to have are written all the same: after a failed sync the page cache shows more
+ * than the disk has.
  */
 #include "log/wal/wal_replay.h"
 
@@ -33,6 +34,7 @@ struct target {
     struct io_file_pool *pool; /* its sync will follow; NULL: none */
     const struct wal_extent *extents;
     size_t extent_count;
+    bool may_leave_hole;
     bool is_missing; /* or it ends before its extents */
     int result;
 };
@@ -148,9 +150,7 @@ static void write_target(void *item)
         result == 0 && target->pool != NULL && io_file_pool_add(target->pool, file, target->path);
     result = result < 0 ? result : io_file_modified_ms(file, &modified_ms);
     result = result < 0 ? result : io_file_size(file, &size);
-    /* Bytes behind a gap would restore the size of a shortened file, and so hide its loss from the
-     * opening of its log. */
-    size_t count = count_before_gap(target, size);
+    size_t count = target->may_leave_hole ? target->extent_count : count_before_gap(target, size);
     target->is_missing = count < target->extent_count;
     result = result < 0 ? result : write_extents(file, target->extents, count);
     if (result == 0) {
@@ -172,8 +172,16 @@ static bool is_only_copy(const struct wal_replay *replay, uint64_t log_number)
            (only_copies->are_all || map_get(&only_copies->by_number, log_number) != NULL);
 }
 
+/* Bytes behind a gap restore the size of a shortened file.  That would hide the loss in a segment,
+ * of which the opening of a log reads only the end.  It reads all of a control log, where the hole
+ * is the only sign of a lost vote. */
+static bool hole_shows_loss(const struct wal_replay *replay, const struct wal_extent *file)
+{
+    return file->segment_base == WAL_CONTROL_LOG && !is_only_copy(replay, file->log_number);
+}
+
 static int write_targets(struct wal_replay *replay, const struct wal_generation *generation,
-                         struct io_file_pool *pool)
+                         struct io_file_pool *pool, bool is_salvage)
 {
     struct target targets[TARGETS_AT_ONCE];
     void *items[TARGETS_AT_ONCE];
@@ -183,7 +191,10 @@ static int write_targets(struct wal_replay *replay, const struct wal_generation 
         for (; count < TARGETS_AT_ONCE && next < generation->extent_count; count++) {
             const struct wal_extent *first = &generation->extents[next];
             targets[count] =
-                (struct target){.path = path_of(replay, first), .pool = pool, .extents = first};
+                (struct target){.path = path_of(replay, first),
+                                .pool = pool,
+                                .extents = first,
+                                .may_leave_hole = !is_salvage && hole_shows_loss(replay, first)};
             items[count] = &targets[count];
             for (; next < generation->extent_count &&
                    compare_files(first, &generation->extents[next]) == 0;
@@ -268,7 +279,7 @@ static int check_logs_are_there(struct wal_replay *replay)
     return wal_replay_checked(replay, replay->logs_directory, result);
 }
 
-int wal_replay_write(struct wal_replay *replay, struct wal_generation *generation)
+int wal_replay_write(struct wal_replay *replay, struct wal_generation *generation, bool is_salvage)
 {
     if (generation->extent_count == 0) {
         return 0;
@@ -286,7 +297,7 @@ int wal_replay_write(struct wal_replay *replay, struct wal_generation *generatio
     struct io_file_pool *pool =
         file_count > TARGETS_AT_ONCE ? io_file_pool_new(replay->logs_directory) : NULL;
     bool is_bulk = io_file_pool_sync_pays(pool, file_count);
-    result = write_targets(replay, generation, is_bulk ? pool : NULL);
+    result = write_targets(replay, generation, is_bulk ? pool : NULL, is_salvage);
     if (result == 0 && is_bulk) {
         result = wal_replay_checked(replay, replay->logs_directory, io_file_pool_sync(pool));
     }
@@ -391,7 +402,7 @@ static int replay_generation(const struct reading *reading, uint64_t number,
         result = wal_replay_checked(reading->replay, path, result);
     } else {
         result = check_generation(reading, content, number, before, generation);
-        result = result < 0 ? result : wal_replay_write(reading->replay, generation);
+        result = result < 0 ? result : wal_replay_write(reading->replay, generation, false);
     }
     if (result == 0 && generation->torn_bytes > 0) {
         trace_warn("the write-ahead stream ends in a torn write, which is dropped: %s: %" PRIu32

@@ -50,8 +50,8 @@ int wal_replay_each(const char *directory, const char *logs_folder,
                     int (*visit)(struct wal_replay *replay, const struct wal_found *found));
 /* Checks a stream, writes its live generations and closes it. */
 int wal_replay_stream(struct wal_replay *replay, const struct wal_found *found);
-/* Writes and syncs the extents of a generation.  No file gets bytes behind a gap. */
-int wal_replay_write(struct wal_replay *replay, struct wal_generation *generation);
+/* Writes and syncs the extents of a generation.  A salvage writes behind no gap. */
+int wal_replay_write(struct wal_replay *replay, struct wal_generation *generation, bool is_salvage);
 /* Describes the result of a call on a path if it is a failure.  A lost file gives -EBADMSG. */
 int wal_replay_checked(struct wal_replay *replay, const char *path, int result);
 

@@ -114,7 +114,7 @@ static int write_generation(struct remains *remains, uint64_t salt, uint64_t fir
             is_live = false;
         }
     }
-    int result = is_live ? wal_replay_write(remains->replay, &generation) : 0;
+    int result = is_live ? wal_replay_write(remains->replay, &generation, true) : 0;
     memory_free(generation.extents);
     return result == WAL_LOGS_MISSING && remains->are_logs_given_up ? 0 : result;
 }

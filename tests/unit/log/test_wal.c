@@ -501,16 +501,23 @@ static void test_the_generations_stay_while_the_logs_are_away(void **state)
     survive_and_end();
 }
 
-static void test_a_replay_leaves_a_shortened_file_short(void **state)
+static void test_a_replay_leaves_a_short_segment_short_and_a_hole_in_a_control_log(void **state)
 {
     (void)state;
-    crash_with_two_generations();
-    start();
+    static const char control_log[] = "/data/groups/1/epochs";
+    begin(2);
     produce(SMALL);
+    fake_advance_ms(GENERATION_MS);
+    fake_run();
+    produce(SMALL);
+    elect();
     kill_process();
+    size_t control_bytes = size_of(control_log);
     fake_file_put(SEGMENT, "", 0);
+    fake_file_put(control_log, "", 0);
     assert_int_equal(replay(), 0);
     assert_int_equal(size_of(SEGMENT), 0);
+    assert_int_equal(size_of(control_log), control_bytes);
     fake_reset();
 }
 
@@ -707,7 +714,7 @@ int main(void)
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_replay),
         cmocka_unit_test(test_a_power_cut_at_every_operation_of_a_later_creation),
         cmocka_unit_test(test_the_generations_stay_while_the_logs_are_away),
-        cmocka_unit_test(test_a_replay_leaves_a_shortened_file_short),
+        cmocka_unit_test(test_a_replay_leaves_a_short_segment_short_and_a_hole_in_a_control_log),
         cmocka_unit_test(test_an_only_copy_waits_for_each_of_its_files),
         cmocka_unit_test(test_other_files_are_no_logs),
         cmocka_unit_test(test_a_replay_leaves_files_of_other_names_alone),
