@@ -172,12 +172,14 @@ static void judge(struct sim_keeper *keeper, struct wire_string name, int64_t of
     const struct history *history = client_history(keeper->client);
     uint32_t newest = newest_of(history, name);
     uint32_t life = life_of(metadata);
-    if (newest >= keeper->topic_count || life >= keeper->topic_count ||
-        !wire_string_equal(name, history->topics[life].name)) {
+    if (life >= keeper->topic_count || !wire_string_equal(name, history->topics[life].name)) {
         sim_world_fail(client_world(keeper->client),
                        "commit-phantom: %.*s: %ld is told, which nobody committed",
                        (int)name.length, name.data, (long)offset);
         return;
+    }
+    if (newest >= keeper->topic_count) {
+        return; /* the name was given again while the request was on its way */
     }
     enum history_topic_state state = history->topics[newest].state;
     bool is_settled = state == keeper->states[newest] &&
