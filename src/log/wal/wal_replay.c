@@ -172,9 +172,9 @@ static bool is_only_copy(const struct wal_replay *replay, uint64_t log_number)
            (only_copies->are_all || map_get(&only_copies->by_number, log_number) != NULL);
 }
 
-/* Bytes behind a gap restore the size of a shortened file.  That would hide the loss in a segment,
- * of which the opening of a log reads only the end.  It reads all of a control log, where the hole
- * is the only sign of a lost vote. */
+/* Bytes behind a gap restore the size of a shortened file.  The opening of a log reads only the end
+ * of its segments, and would miss such a hole there.  It reads all of the control log, where the
+ * hole is the only sign of a lost vote. */
 static bool hole_shows_loss(const struct wal_replay *replay, const struct wal_extent *file)
 {
     return file->segment_base == WAL_CONTROL_LOG && !is_only_copy(replay, file->log_number);
