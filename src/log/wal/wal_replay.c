@@ -35,7 +35,8 @@ struct target {
     const struct wal_extent *extents;
     size_t extent_count;
     bool may_leave_hole;
-    bool is_missing; /* or it ends before its extents */
+    bool is_absent;
+    size_t written_count; /* of the extents; fewer: the file is absent, or ends before the rest */
     int result;
 };
 
@@ -142,17 +143,17 @@ static void write_target(void *item)
     uint64_t size = 0;
     const struct wal_extent *last = &target->extents[target->extent_count - 1];
     int result = io_file_open(&file, target->path, IO_OPEN_WRITE);
-    target->is_missing = wal_is_lost(result);
-    if (target->is_missing) {
+    target->is_absent = wal_is_lost(result);
+    if (target->is_absent) {
         return; /* retention removed the file, or the opening of its log will miss it */
     }
     bool is_covered =
         result == 0 && target->pool != NULL && io_file_pool_add(target->pool, file, target->path);
     result = result < 0 ? result : io_file_modified_ms(file, &modified_ms);
     result = result < 0 ? result : io_file_size(file, &size);
-    size_t count = target->may_leave_hole ? target->extent_count : count_before_gap(target, size);
-    target->is_missing = count < target->extent_count;
-    result = result < 0 ? result : write_extents(file, target->extents, count);
+    target->written_count =
+        target->may_leave_hole ? target->extent_count : count_before_gap(target, size);
+    result = result < 0 ? result : write_extents(file, target->extents, target->written_count);
     if (result == 0) {
         /* The file's time is the age of records without a timestamp.  A file that had lost its end
          * has lost that time too. */
@@ -178,6 +179,20 @@ static bool is_only_copy(const struct wal_replay *replay, uint64_t log_number)
 static bool hole_shows_loss(const struct wal_replay *replay, const struct wal_extent *file)
 {
     return file->segment_base == WAL_CONTROL_LOG && !is_only_copy(replay, file->log_number);
+}
+
+static void account_for(struct wal_replay *replay, const struct target *target)
+{
+    size_t skipped_count = target->extent_count - target->written_count;
+    replay->written_count += target->written_count;
+    if (skipped_count > 0 && is_only_copy(replay, target->extents[0].log_number)) {
+        array_reserve(replay->missing, replay->missing_capacity, replay->missing_count + 1);
+        replay->missing[replay->missing_count++] = target->extents[0];
+    } else if (skipped_count > 0 && !target->is_absent) {
+        trace_warn("the write-ahead stream cannot continue a file that was cut short: %s: %zu "
+                   "writes are left out",
+                   target->path, skipped_count);
+    }
 }
 
 static int write_targets(struct wal_replay *replay, const struct wal_generation *generation,
@@ -206,9 +221,8 @@ static int write_targets(struct wal_replay *replay, const struct wal_generation 
         for (uint32_t i = 0; i < count; i++) {
             result = result < 0 ? result
                                 : wal_replay_checked(replay, targets[i].path, targets[i].result);
-            if (targets[i].is_missing && is_only_copy(replay, targets[i].extents[0].log_number)) {
-                array_reserve(replay->missing, replay->missing_capacity, replay->missing_count + 1);
-                replay->missing[replay->missing_count++] = targets[i].extents[0];
+            if (result == 0) {
+                account_for(replay, &targets[i]);
             }
             memory_free(targets[i].path);
         }
@@ -423,6 +437,7 @@ static int replay_generations(struct reading *reading)
     struct wal_generation second = {0};
     bool has_notes = wal_files_have_notes(&reading->files);
     int result = has_notes ? read_labels(reading) : 0;
+    reading->replay->written_count = 0;
     result =
         result < 0 ? result : replay_generation(reading, reading->first_generation, NULL, &first);
     result = result < 0
@@ -433,7 +448,7 @@ static int replay_generations(struct reading *reading)
         return result;
     }
     trace_info("Replayed %zu writes from the write-ahead stream of shard %" PRIu32,
-               first.extent_count + second.extent_count, reading->files.shard);
+               reading->replay->written_count, reading->files.shard);
     if (has_notes && !reading->has_note) {
         trace_warn("the write-ahead stream has lost its note file, so the end of its last second "
                    "was not checked: shard %" PRIu32,

@@ -30,6 +30,7 @@ struct wal_replay {
     struct wal_extent *missing; /* names each absent or shortened file of these; has no data */
     size_t missing_count;
     size_t missing_capacity;
+    size_t written_count; /* of the present stream's extents */
     struct wal_found *streams;
     size_t stream_count;
     size_t stream_capacity;

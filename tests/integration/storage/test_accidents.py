@@ -642,6 +642,25 @@ def test_a_broker_keeps_its_wal_until_the_files_of_only_replicas_are_back(make_c
     assert wait_for(lambda: stored_numbers(broker), "the records") == [[0, 1]]
 
 
+def test_a_replay_names_a_short_segment_whose_writes_it_leaves_out(make_cluster):
+    cluster = make_cluster(**KEYS)
+    wait_for_level(cluster.start(), NEWEST)
+    broker = cluster.brokers[1]
+    cluster.create_topic("t", partitions=20, replication=3)
+    for _ in range(2):  # the stream then holds only the later records
+        assert broker.stop() == 0
+        broker.start()
+        cluster.wait_until_ready()
+        wait_for(lambda: (broker.directory / "shard-0.state").exists(), "the write-ahead stream")
+        cluster.tool("produce", "t", "--key-separator", ":", stdin="".join(f"{key}:value\n" for key in range(400)))
+        wait_for(lambda: cluster.replicas_agree("t"), "the records on all replicas")
+    broker.kill()
+    for segment in broker.directory.glob("groups/10??/*.log"):
+        segment.write_bytes(b"")
+    broker.start()
+    broker.wait_for_log(f"cannot continue a file that was cut short: {broker.directory}/groups/10")
+
+
 def test_only_a_removed_meta_lets_a_single_broker_give_up_its_wal(make_cluster):
     cluster = make_cluster(size=1, **KEYS)
     wait_for_level(cluster.start(), NEWEST)
