@@ -442,17 +442,6 @@ static void woken(struct share_wait *wait, enum wire_error error)
     release(part);
 }
 
-void share_fetch_disarm(struct share_partition *share, uint64_t owner)
-{
-    list_for_each(&share->fetches, node)
-    {
-        struct share_part *part = part_of(container_of(node, struct share_item, watch.node));
-        if (request_of(part)->holder.owner == owner) {
-            part->records_left = 0;
-        }
-    }
-}
-
 static void loaded(struct share_part *part)
 {
     part->is_loading = false;

@@ -68,8 +68,10 @@ extern const struct shard_service share_service;
 
 /* Takes the records out of an item.  Their locks stay. */
 void share_item_withhold(struct share_item *item, enum wire_error error);
-/* Releases the records that a closed share session holds on this shard. */
-void share_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner);
+/* Releases the records that a closed share session holds on this shard.  Their attempt counts
+ * only if they were delivered. */
+void share_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner,
+                   bool were_delivered);
 
 /* The configs of a share group that leaders follow. */
 struct share_configs {

@@ -148,12 +148,6 @@ bool share_partition_cannot_save(const struct share_partition *share);
  * REQUEST_TIMED_OUT. */
 bool share_partition_await_save(struct share_partition *share, struct share_wait *wait);
 
-/* ---- share_fetch.c ---- */
-
-/* Lets the waiting fetches of a closed session acquire nothing.  They would take the records that
- * it releases, which would cost these a further attempt. */
-void share_fetch_disarm(struct share_partition *share, uint64_t owner);
-
 /* ---- share_store.c ---- */
 
 /* Replaces the store in flight, if there is one. */

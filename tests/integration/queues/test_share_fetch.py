@@ -127,6 +127,21 @@ def test_a_fetch_that_outlives_its_session_keeps_no_records(make_queue):
     assert queue.worker().take() == [(0, 0, 2)]
 
 
+def test_the_end_of_a_session_costs_one_attempt_while_a_fetch_begins(make_queue):
+    queue = make_queue(share_record_lock_duration_ms=3600000)
+    closing = queue.worker().client
+    for offset in range(100):
+        worker, heir = queue.worker(), queue.worker()
+        queue.send(1)
+        assert worker.take() == [(offset, offset, 1)]
+        session = {"group_id": queue.name, "member_id": worker.member}
+        worker.client.post("share_fetch", 2, share_session_epoch=worker.epoch, max_records=9, min_bytes=1, max_wait_ms=20, **session)
+        assert closing.ask("share_acknowledge", 2, share_session_epoch=-1, **session)["error_code"] == 0
+        assert not ranges(partition for topic in worker.client.take("share_fetch", 2)["responses"] for partition in topic["partitions"])
+        assert heir.take() == [(offset, offset, 2)]
+        assert heir.acknowledge((offset, offset, ACCEPT)) == 0
+
+
 def test_a_session_that_moves_between_shards_keeps_the_records_of_its_waiting_fetch(make_queue):
     queue = make_queue(share_record_lock_duration_ms=3600000)
     worker = queue.worker()

@@ -204,7 +204,10 @@ static void gathered(struct scatter *scatter)
         }
     }
     if (is_final || has_records) {
-        share_session_unwatch(&work->visit, has_records);
+        bool is_open = share_session_unwatch(&work->visit, has_records);
+        for (uint32_t i = 0; i < work->row_count && !is_open; i++) {
+            share_item_withhold(&work->rows[i].item, work->rows[i].item.head.error);
+        }
         finish(work);
         return;
     }

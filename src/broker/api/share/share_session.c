@@ -30,6 +30,7 @@ struct share_session {
 
 struct release {
     uint64_t owner;
+    bool were_delivered;
     int32_t group_id_length;
     char group_id[];
 };
@@ -70,14 +71,16 @@ static void release_here(struct broker_shard *shard, const void *data)
         visit->has_session_ended |= visit->owner == release->owner;
     }
     share_release(shard, (struct wire_string){release->group_id, release->group_id_length},
-                  release->owner);
+                  release->owner, release->were_delivered);
 }
 
-void share_session_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner)
+static void release_everywhere(struct broker_shard *shard, struct wire_string group_id,
+                               uint64_t owner, bool were_delivered)
 {
     size_t bytes = sizeof(struct release) + (size_t)group_id.length;
     struct release *release = memory_allocate_zeroed(bytes);
     release->owner = owner;
+    release->were_delivered = were_delivered;
     release->group_id_length = group_id.length;
     memcpy(release->group_id, group_id.data, (size_t)group_id.length);
     for (uint32_t to = 0; to < shard_count(shard->shard) && !shard->is_closing; to++) {
@@ -86,18 +89,24 @@ void share_session_release(struct broker_shard *shard, struct wire_string group_
     memory_free(release);
 }
 
+void share_session_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner)
+{
+    release_everywhere(shard, group_id, owner, true);
+}
+
 void share_session_watch(struct share_visit *visit)
 {
     list_append(&visit->request->shard->share_visits, &visit->node);
     visit->request->linked_node = &visit->node;
 }
 
-void share_session_unwatch(struct share_visit *visit, bool has_acquired)
+bool share_session_unwatch(struct share_visit *visit, bool has_acquired)
 {
     list_remove(&visit->node);
     if (has_acquired && visit->has_session_ended) {
-        share_session_release(visit->request->shard, visit->group_id, visit->owner);
+        release_everywhere(visit->request->shard, visit->group_id, visit->owner, false);
     }
+    return !visit->has_session_ended;
 }
 
 static void free_session(struct share_session *session)

@@ -69,9 +69,9 @@ void share_session_visit(struct share_visit *visit);
 /* Releases the records of an ended session on every shard, in a later turn. */
 void share_session_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner);
 /* Call these two before and after a request acquires records.  Another connection may end a session
- * while its fetch waits.  The records that the fetch then acquires would stay locked, so
- * share_session_unwatch() releases them. */
+ * while its fetch waits, and nobody could acknowledge the records that the fetch then acquires.  So
+ * share_session_unwatch() takes them back, and returns false: the response must not have them. */
 void share_session_watch(struct share_visit *visit);
-void share_session_unwatch(struct share_visit *visit, bool has_acquired);
+bool share_session_unwatch(struct share_visit *visit, bool has_acquired);
 
 #endif
