@@ -153,6 +153,7 @@ enum raft_message_kind {
  *   HEARTBEAT         index, index_term   last index that the follower has acknowledged
  *                     hint_index          the replica with the nonce hint_term may vote again
  *                     hint_term             when its commit has reached hint_index
+ *                     forced              set and read by the hosts: the only voter is damaged
  *   HEARTBEAT_REPLY   index               last index that is durable and matches
  *                     hint_index          last index that was received and matches
  *                     hint_term           the follower's nonce

@@ -68,8 +68,7 @@ struct applier_type {
     void (*proposable)(struct applier *applier);
 
     /* Says whether a replica in doubt may vote again with the log that it came back with, or must
-     * be replaced by an empty one.  Called when a group of two or more voters offers the vote.
-     * NULL: it keeps the log.
+     * be replaced by an empty one.  Called when a leader offers the vote.  NULL: it keeps the log.
      */
     enum applier_verdict (*judge_doubtful_log)(struct applier *applier);
 

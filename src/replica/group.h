@@ -220,7 +220,11 @@ void replica_group_note_change(struct replica_group *group);
 void replica_group_check_joined(struct replica_group *group);
 /* Asks the applier about a doubtful log, once a leader has shown that the group can do without it.
  */
-bool replica_group_is_log_rejected(struct replica_group *group);
+bool replica_group_is_log_rejected(struct replica_group *group,
+                                   const struct raft_message *heartbeat);
+/* Tells a follower in the leader's heartbeat whether the group cannot do without its log. */
+void replica_group_mark_heartbeat(const struct replica_group *group,
+                                  struct raft_message *heartbeat);
 
 /* ---- apply.c ---- */
 

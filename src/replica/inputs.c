@@ -228,7 +228,8 @@ void replica_group_receive(struct replica_group *group, const struct raft_messag
     }
     if ((message->kind == RAFT_MESSAGE_APPEND &&
          may_miss_removals(group, message, &accepted, payloads)) ||
-        (message->kind == RAFT_MESSAGE_HEARTBEAT && replica_group_is_log_rejected(group))) {
+        (message->kind == RAFT_MESSAGE_HEARTBEAT &&
+         replica_group_is_log_rejected(group, message))) {
         group->is_outdated = true;
         replica_group_fail(group, REPLICA_DAMAGED,
                            "it was away, and may have keys that the others have deleted since");

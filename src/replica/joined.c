@@ -112,16 +112,22 @@ static bool awaits_verdict(const struct replica_group *group)
            group->applier_type->judge_doubtful_log != NULL;
 }
 
-bool replica_group_is_log_rejected(struct replica_group *group)
+/* A leader that is damaged and the only voter cannot fill an empty replica.  The doubtful log may
+ * then be the only whole one. */
+void replica_group_mark_heartbeat(const struct replica_group *group, struct raft_message *heartbeat)
+{
+    heartbeat->forced = group->is_damaged && raft_membership(group->raft)->voter_count == 1;
+}
+
+bool replica_group_is_log_rejected(struct replica_group *group,
+                                   const struct raft_message *heartbeat)
 {
     if (!awaits_verdict(group) || !raft_is_vote_proven(group->raft)) {
         return false;
     }
-    /* A single voter may have a damaged batch that nobody has read yet.  It could then not fill an
-     * empty replica, and this log would be the only whole one. */
-    enum applier_verdict verdict = raft_membership(group->raft)->voter_count > 1
-                                       ? group->applier_type->judge_doubtful_log(group->applier)
-                                       : APPLIER_KEEPS_LOG;
+    enum applier_verdict verdict = heartbeat->forced
+                                       ? APPLIER_KEEPS_LOG
+                                       : group->applier_type->judge_doubtful_log(group->applier);
     group->is_log_kept = verdict == APPLIER_KEEPS_LOG;
     return verdict == APPLIER_REPLACES_LOG;
 }

@@ -119,7 +119,11 @@ static void take_effects(struct replica_group *group, const struct raft_effects 
 {
     require(group->state == GROUP_RUNNING);
     for (uint32_t i = 0; i < effects->message_count; i++) {
-        replica_peer_send_message(group, &effects->messages[i]);
+        struct raft_message message = effects->messages[i];
+        if (message.kind == RAFT_MESSAGE_HEARTBEAT) {
+            replica_group_mark_heartbeat(group, &message);
+        }
+        replica_peer_send_message(group, &message);
     }
     struct replica_manager *manager = group->manager;
     array_reserve(manager->sends, manager->send_capacity, effects->send_count);

@@ -253,14 +253,21 @@ def test_a_disk_that_comes_back_brings_no_deleted_key(make_cluster, is_being_fil
     assert keys() == {"kept"}
 
 
-@pytest.mark.parametrize("is_older_copy", [False, True])
-def test_a_disk_that_comes_back_keeps_no_value_whose_tombstone_the_others_have_removed(make_cluster, is_older_copy):
+def recover_pair(cluster):
+    """A partition with two replicas has no majority while one of them has no vote."""
+    wait_for(lambda: recover(cluster, 1, "", "--newest-copy", "--yes", check=False).returncode == 0, "the recovery")
+
+
+@pytest.mark.parametrize("is_older_copy, replicas", [(False, "1,2,3"), (True, "1,2,3"),
+                                                     pytest.param(True, "1,3", marks=pytest.mark.slow)])
+def test_a_disk_that_comes_back_keeps_no_value_whose_tombstone_the_others_have_removed(make_cluster, is_older_copy, replicas):
     """As the leader it could send the value to a new replica, which the next leader then fills without the tombstone."""
     cluster = make_cluster(tls=False, compaction_check_ms=100).start()
     wait_for_level(cluster, NEWEST)
     third = cluster.brokers[3]
     cluster.tool("topic", "create", "table", "-p", 1, "-r", 3, "-c", "cleanup.policy=compact", "-c", "segment.ms=100",
                  "-c", "delete.retention.ms=0", "-c", "min.cleanable.dirty.ratio=0", "-c", "min.compaction.lag.ms=1h")
+    cluster.tool("topic", "reassign", "table", "--replicas", replicas, "--wait")
     cluster.create_topic("plain", replication=3)
     cluster.tool("produce", "plain", "-v", "kept")
     cluster.tool("produce", "table", "-k", "deleted", "-v", "old")
@@ -282,6 +289,8 @@ def test_a_disk_that_comes_back_keeps_no_value_whose_tombstone_the_others_have_r
     wait_for(is_tombstone_gone, "the tombstone is gone")
     cluster.tool("topic", "configure", "table", "min.compaction.lag.ms=1h")
     change_disk(third, "other", "true")
+    if replicas == "1,3":
+        recover_pair(cluster)
     cluster.wait_until_ready()
     cluster.tool("topic", "reassign", "table", "--replicas", 3, "--wait")
     assert not stores(third, b"deleted")
@@ -309,9 +318,38 @@ def test_the_good_one_of_two_copies_takes_over_from_a_leader_with_a_damaged_batc
     third.wait_for_log("pair-0 (join=true)")
     first.wait_for_log("its replica here is damaged")
     change_disk(third, "other", "true")
-    wait_for(lambda: recover(cluster, 1, "", "--newest-copy", "--yes", check=False).returncode == 0, "the recovery")
+    recover_pair(cluster)
     assert read(cluster, "pair") == values
     assert not list(third.directory.glob("groups/1001.*"))
+
+
+@pytest.mark.slow
+def test_a_copy_that_was_set_aside_comes_back_when_its_refill_meets_damage(make_cluster):
+    cluster = make_cluster(tls=False).start()
+    wait_for_level(cluster, NEWEST)
+    first, third = cluster.brokers[1], cluster.brokers[3]
+    values = ["first", "precious", "last"]
+    cluster.tool("topic", "create", "pair", "-p", 1, "-r", 3, "-c", "cleanup.policy=compact", "-c", "segment.ms=1")
+    cluster.tool("topic", "reassign", "pair", "--replicas", "1,3", "--wait")
+    for value in values:
+        cluster.tool("produce", "pair", "-k", value[0], "-v", value)
+    wait_for(lambda: cluster.replicas_agree("pair") and stores(third, b"last"), "both copies")
+    first.stop()
+    first.start()
+    cluster.wait_until_ready()
+    third.stop()
+    segment = next(path for path in first.directory.glob("groups/1001/*.log") if b"precious" in path.read_bytes())
+    flip_a_byte(segment, segment.read_bytes().index(b"precious"))
+    (third.directory / "meta").unlink()
+    third.start()
+    recover_pair(cluster)
+    first.wait_for_log("its replica here is damaged")
+    third.stop()
+    shutil.rmtree(third.directory / "groups/1001")
+    (third.directory / "groups/1001.damaged-1").rename(third.directory / "groups/1001")
+    third.start()
+    cluster.wait_until_ready()
+    assert read(cluster, "pair") == values
 
 
 def test_a_disk_that_comes_back_shows_no_aborted_record(make_cluster):
