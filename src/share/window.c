@@ -125,10 +125,10 @@ static bool is_inherited(const struct share_range *range)
 }
 
 /* The member may never have got the records, so the attempt does not count. */
-static bool undo_attempt(struct share_window *window, struct share_range *range)
+static bool end_inherited_lock(struct share_window *window, struct share_range *range)
 {
     range->state = SHARE_AVAILABLE;
-    range->member = range->owner = 0;
+    range->member = 0;
     range->due_ms = 0;
     range->delivery_count--;
     window->version++;
@@ -159,7 +159,7 @@ static bool expire(struct share_window *window, struct share_range *range, void 
         return true;
     }
     window->totals.timed_out += length_of(range);
-    return is_inherited(range) ? undo_attempt(window, range) : fail(window, range, false);
+    return is_inherited(range) ? end_inherited_lock(window, range) : fail(window, range, false);
 }
 
 void share_window_set_time(struct share_window *window, int64_t now_ms)
@@ -190,17 +190,6 @@ void share_window_release(struct share_window *window, uint64_t owner)
     window_rewrite(window, WINDOW_EVERYTHING, release, &owner);
 }
 
-static bool take_back(struct share_window *window, struct share_range *range, void *owner)
-{
-    return range->owner != *(const uint64_t *)owner || undo_attempt(window, range);
-}
-
-void share_window_take_back(struct share_window *window, uint64_t owner)
-{
-    require(owner != 0);
-    window_rewrite(window, WINDOW_EVERYTHING, take_back, &owner);
-}
-
 struct members {
     const uint64_t *at;
     size_t count;
@@ -213,7 +202,7 @@ static bool keep_member(struct share_window *window, struct share_range *range, 
     for (size_t i = 0; !stays && i < members->count; i++) {
         stays = members->at[i] == range->member;
     }
-    return stays || undo_attempt(window, range);
+    return stays || end_inherited_lock(window, range);
 }
 
 void share_window_keep_members(struct share_window *window, const uint64_t *members, size_t count)

@@ -225,8 +225,6 @@ enum wire_error share_window_acknowledge(struct share_window *window, struct sha
 /* Releases the records of an owner that has left.  The attempt counts, because the record may have
  * crashed the owner. */
 void share_window_release(struct share_window *window, uint64_t owner);
-/* The same for records that were never sent to their owner.  The attempt does not count. */
-void share_window_take_back(struct share_window *window, uint64_t owner);
 /* Ends the inherited locks of all other members.  The attempt does not count. */
 void share_window_keep_members(struct share_window *window, const uint64_t *members, size_t count);
 

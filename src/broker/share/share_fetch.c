@@ -411,6 +411,9 @@ static bool has_room(const struct share_part *part)
 static void search(struct share_part *part, bool is_woken)
 {
     struct share_item *first = part->next;
+    if (atomic_load(&request_of(part)->has_session_ended)) {
+        part->records_left = 0;
+    }
     do {
         struct share_item *item = part->next;
         if (item->fetches && item->fetched == NULL && item->head.error == WIRE_ERROR_NONE) {

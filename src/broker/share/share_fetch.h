@@ -60,6 +60,7 @@ struct share_scatter {
     bool reports_pending; /* needs is_drained, even if it acquires nothing */
     /* Only one part acquires, so the limits hold for the whole response. */
     _Atomic(const struct scatter_part *) acquirer;
+    _Atomic bool has_session_ended; /* the request acquires nothing more */
 };
 
 extern const struct scatter_type share_first_round;
@@ -68,10 +69,8 @@ extern const struct shard_service share_service;
 
 /* Takes the records out of an item.  Their locks stay. */
 void share_item_withhold(struct share_item *item, enum wire_error error);
-/* Releases the records that a closed share session holds on this shard.  Their attempt counts
- * only if they were delivered. */
-void share_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner,
-                   bool were_delivered);
+/* Releases the records that a closed share session holds on this shard. */
+void share_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner);
 
 /* The configs of a share group that leaders follow. */
 struct share_configs {

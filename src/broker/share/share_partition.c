@@ -440,8 +440,7 @@ void share_partition_drop(struct share_partition *share, enum wire_error error)
     (void)share_partition_end_read(share);
 }
 
-void share_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner,
-                   bool were_delivered)
+void share_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner)
 {
     const struct share_group *group = find_group(shard, group_id);
     struct share_partition *share;
@@ -449,7 +448,7 @@ void share_release(struct broker_shard *shard, struct wire_string group_id, uint
     while (group != NULL && (share = map_next(&group->partitions, &position)) != NULL) {
         if (share->window.counts.acquired > 0) {
             share_partition_refresh(share);
-            (were_delivered ? share_window_release : share_window_take_back)(&share->window, owner);
+            share_window_release(&share->window, owner);
             share_partition_mark_due(share);
         }
     }

@@ -112,7 +112,8 @@ def test_a_session_serves_every_connection_of_its_member(make_queue):
     assert worker.acknowledge() == NO_SESSION
 
 
-def test_a_fetch_that_outlives_its_session_keeps_no_records(make_queue):
+@pytest.mark.parametrize("last_words", [[], [(0, 0, RELEASE)]])
+def test_a_fetch_that_outlives_its_session_keeps_no_records(make_queue, last_words):
     queue = make_queue(share_record_lock_duration_ms=3600000)
     worker = queue.worker()
     queue.send(1)
@@ -122,7 +123,7 @@ def test_a_fetch_that_outlives_its_session_keeps_no_records(make_queue):
                  max_records=9, min_bytes=1, max_wait_ms=30000)
     worker.epoch += 1
     wait_for(lambda: worker.acknowledge() == 0, "the fetch has used its epoch")
-    assert worker.acknowledge(share_session_epoch=-1) == 0
+    assert worker.acknowledge(*last_words, share_session_epoch=-1) == 0
     assert not ranges(partition for topic in waiting.take("share_fetch", 2)["responses"] for partition in topic["partitions"])
     assert queue.worker().take() == [(0, 0, 2)]
 

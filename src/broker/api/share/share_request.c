@@ -176,7 +176,7 @@ static void finish(struct share_request *work)
     struct request *request = work->request;
     enum wire_error error = WIRE_ERROR_NONE;
     if (work->visit.epoch == SHARE_EPOCH_CLOSE) {
-        share_session_release(request->shard, work->share.group_id, work->visit.owner);
+        share_session_release(&work->visit);
     } else if (work->share.first != NULL &&
                work->acl_changes != cluster_acl_changes(request->shard->metadata)) {
         error = access_check(request, ACCESS_GROUP, work->share.group_id);
@@ -204,10 +204,7 @@ static void gathered(struct scatter *scatter)
         }
     }
     if (is_final || has_records) {
-        bool is_open = share_session_unwatch(&work->visit, has_records);
-        for (uint32_t i = 0; i < work->row_count && !is_open; i++) {
-            share_item_withhold(&work->rows[i].item, work->rows[i].item.head.error);
-        }
+        share_session_leave(&work->visit);
         finish(work);
         return;
     }
@@ -252,7 +249,6 @@ static void send_first_round(struct share_request *work)
     work->share.scatter.deadline_ns =
         work->request->received_ns +
         (uint64_t)(wait_ms < WAIT_MS_MAX ? wait_ms : WAIT_MS_MAX) * NS_PER_MS;
-    share_session_watch(&work->visit);
     scatter_send(&work->share.scatter, &share_first_round, gathered);
 }
 
@@ -303,6 +299,7 @@ static void visited(struct share_visit *visit, enum wire_error error)
     struct share_request *work = container_of(visit, struct share_request, visit);
     struct broker_shard *shard = work->request->shard;
     if (error != WIRE_ERROR_NONE) {
+        share_session_leave(visit);
         refuse(work, error);
         return;
     }
@@ -334,6 +331,7 @@ void share_request_run(struct share_request *work)
     work->visit.group_id = work->share.group_id;
     work->visit.lock_ms =
         (uint32_t)share_configs_of(work->request->shard, work->share.group_id).rules.lock_ms;
+    work->visit.has_session_ended = &work->share.has_session_ended;
     work->visit.done = visited;
     share_session_visit(&work->visit);
 }

@@ -30,9 +30,9 @@ struct share_session {
 
 struct release {
     uint64_t owner;
-    bool were_delivered;
-    int32_t group_id_length;
-    char group_id[];
+    int32_t group_id_length; /* at the end of the key */
+    int32_t key_length;
+    char key[];
 };
 
 int share_place_compare(const void *left, const void *right)
@@ -62,51 +62,70 @@ static bool resize(struct share_session *session, uint32_t count)
 
 /* ---- The end ---- */
 
-static void release_here(struct broker_shard *shard, const void *data)
+/* A fetch of an ended session could acquire the records that the session releases, which would cost
+ * them a further attempt.  A fetch of the member's next session may be stopped too, and is empty.
+ */
+static void stop_fetches(struct broker_shard *shard, struct wire_string key)
 {
-    const struct release *release = data;
     list_for_each(&shard->share_visits, node)
     {
         struct share_visit *visit = container_of(node, struct share_visit, node);
-        visit->has_session_ended |= visit->owner == release->owner;
+        if (wire_string_same(visit->key, key)) {
+            atomic_store(visit->has_session_ended, true);
+        }
     }
-    share_release(shard, (struct wire_string){release->group_id, release->group_id_length},
-                  release->owner, release->were_delivered);
 }
 
-static void release_everywhere(struct broker_shard *shard, struct wire_string group_id,
-                               uint64_t owner, bool were_delivered)
+static void release_here(struct broker_shard *shard, const void *data)
 {
-    size_t bytes = sizeof(struct release) + (size_t)group_id.length;
-    struct release *release = memory_allocate_zeroed(bytes);
-    release->owner = owner;
-    release->were_delivered = were_delivered;
-    release->group_id_length = group_id.length;
-    memcpy(release->group_id, group_id.data, (size_t)group_id.length);
+    const struct release *release = data;
+    const char *group_id = release->key + release->key_length - release->group_id_length;
+    share_release(shard, (struct wire_string){group_id, release->group_id_length}, release->owner);
+}
+
+static void broadcast(struct broker_shard *shard, const struct release *release)
+{
     for (uint32_t to = 0; to < shard_count(shard->shard) && !shard->is_closing; to++) {
-        shard_notify(shard, to, release_here, release, bytes);
+        shard_notify(shard, to, release_here, release,
+                     sizeof *release + (size_t)release->key_length);
+    }
+}
+
+/* Passes through all shards before any of them releases. */
+static void stop_and_pass_on(struct broker_shard *shard, const void *data)
+{
+    const struct release *release = data;
+    uint32_t next = broker_shard_id(shard) + 1;
+    stop_fetches(shard, (struct wire_string){release->key, release->key_length});
+    if (next == shard_count(shard->shard)) {
+        broadcast(shard, release);
+    } else if (!shard->is_closing) {
+        shard_notify(shard, next, stop_and_pass_on, release,
+                     sizeof *release + (size_t)release->key_length);
+    }
+}
+
+static void release_session(struct broker_shard *shard, struct wire_string key,
+                            struct wire_string group_id, uint64_t owner)
+{
+    size_t bytes = sizeof(struct release) + (size_t)key.length;
+    struct release *release = memory_allocate_zeroed(bytes);
+    *release = (struct release){owner, group_id.length, key.length};
+    memcpy(release->key, key.data, (size_t)key.length);
+    if (!shard->is_closing) {
+        shard_notify(shard, 0, stop_and_pass_on, release, bytes);
     }
     memory_free(release);
 }
 
-void share_session_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner)
+void share_session_release(const struct share_visit *visit)
 {
-    release_everywhere(shard, group_id, owner, true);
+    release_session(visit->request->shard, visit->key, visit->group_id, visit->owner);
 }
 
-void share_session_watch(struct share_visit *visit)
-{
-    list_append(&visit->request->shard->share_visits, &visit->node);
-    visit->request->linked_node = &visit->node;
-}
-
-bool share_session_unwatch(struct share_visit *visit, bool has_acquired)
+void share_session_leave(struct share_visit *visit)
 {
     list_remove(&visit->node);
-    if (has_acquired && visit->has_session_ended) {
-        release_everywhere(visit->request->shard, visit->group_id, visit->owner, false);
-    }
-    return !visit->has_session_ended;
 }
 
 static void free_session(struct share_session *session)
@@ -126,7 +145,8 @@ static void free_session(struct share_session *session)
 static void end_session(struct connection_attachment *attachment)
 {
     struct share_session *session = container_of(attachment, struct share_session, attachment);
-    share_session_release(session->shard, session->group_id, session->owner);
+    release_session(session->shard, (struct wire_string){session->key, (int32_t)session->key_bytes},
+                    session->group_id, session->owner);
     free_session(session);
 }
 
@@ -213,7 +233,7 @@ static enum wire_error open_session(struct broker_shard *shard, struct share_vis
     serve_here(shard, visit); /* another request may have opened one during the search */
     if (connection == NULL || !has_room(shard)) {
         if (visit->owner != 0) {
-            share_session_release(shard, visit->group_id, visit->owner);
+            share_session_release(visit);
         }
         return connection == NULL ? WIRE_ERROR_SHARE_SESSION_NOT_FOUND
                                   : WIRE_ERROR_SHARE_SESSION_LIMIT_REACHED;
@@ -239,7 +259,11 @@ static enum wire_error open_session(struct broker_shard *shard, struct share_vis
 
 static void perform(struct shard_call *call)
 {
-    serve_here(call->shard, container_of(call, struct share_visit, call));
+    struct share_visit *visit = container_of(call, struct share_visit, call);
+    if (visit->epoch == SHARE_EPOCH_CLOSE) { /* its acknowledgements may release records too */
+        stop_fetches(call->shard, visit->key);
+    }
+    serve_here(call->shard, visit);
     shard_call_return(call);
 }
 
@@ -247,7 +271,8 @@ static void returned(struct shard_call *call)
 {
     struct share_visit *visit = container_of(call, struct share_visit, call);
     uint32_t next = (broker_shard_id(call->shard) + 1) % shard_count(call->origin->shard);
-    if (visit->owner == 0 && next != broker_shard_id(call->origin)) {
+    bool goes_on = visit->owner == 0 || visit->epoch == SHARE_EPOCH_CLOSE;
+    if (goes_on && next != broker_shard_id(call->origin)) {
         shard_call_send(call, next, perform);
     } else {
         visit->done(visit, visit->epoch == SHARE_EPOCH_OPEN ? open_session(call->origin, visit)
@@ -271,6 +296,8 @@ void share_session_visit(struct share_visit *visit)
     memcpy(key + head_bytes + member_bytes, visit->group_id.data, (size_t)visit->group_id.length);
     visit->key = (struct wire_string){key, (int32_t)bytes};
     visit->error = WIRE_ERROR_SHARE_SESSION_NOT_FOUND;
+    list_append(&visit->request->shard->share_visits, &visit->node);
+    visit->request->linked_node = &visit->node;
     shard_call_init(&visit->call, visit->request, returned);
     shard_call_send(&visit->call, broker_shard_id(visit->request->shard), perform);
 }

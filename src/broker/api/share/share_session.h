@@ -46,6 +46,7 @@ struct share_visit {
     bool is_fetch;                  /* the mentions change the session's partitions */
     struct share_mention *mentions; /* ascending, each place once */
     uint32_t mention_count;
+    _Atomic bool *has_session_ended; /* is set before the end of the session releases records */
     void (*done)(struct share_visit *visit, enum wire_error error);
     /* For done, without an error: */
     uint64_t owner;             /* of the session's locks; unique in this process, and not 0 */
@@ -55,8 +56,7 @@ struct share_visit {
     struct shard_call call;
     struct wire_string key;
     enum wire_error error;
-    struct list_node node; /* in share_visits of the shard, while watched */
-    bool has_session_ended;
+    struct list_node node; /* in share_visits of the shard, until share_session_leave() */
 };
 
 /* For qsort() and bsearch(), also of structs that begin with a place. */
@@ -66,12 +66,9 @@ int share_place_compare(const void *left, const void *right);
  * this call, unless the request is dropped for lack of memory.  A session that a request ends keeps
  * its records, because that request may still acknowledge some. */
 void share_session_visit(struct share_visit *visit);
-/* Releases the records of an ended session on every shard, in a later turn. */
-void share_session_release(struct broker_shard *shard, struct wire_string group_id, uint64_t owner);
-/* Call these two before and after a request acquires records.  Another connection may end a session
- * while its fetch waits, and nobody could acknowledge the records that the fetch then acquires.  So
- * share_session_unwatch() takes them back, and returns false: the response must not have them. */
-void share_session_watch(struct share_visit *visit);
-bool share_session_unwatch(struct share_visit *visit, bool has_acquired);
+/* Ends the visit, after done and once the request acquires nothing more. */
+void share_session_leave(struct share_visit *visit);
+/* Releases the records of the session that the visit has ended, on every shard, in a later turn. */
+void share_session_release(const struct share_visit *visit);
 
 #endif
