@@ -106,9 +106,11 @@ static const struct problem_row {
                       "recover --newest-copy` at the other one's broker."},
     [REPLICAS_FAILED] = {"replicas_failed", false,
                          "The broker's log names the Raft group and the cause."},
-    [REPLICAS_DAMAGED] = {"replica_damaged", false,
-                          "The broker's log names the partition. Other replicas refill it. If it "
-                          "has none, put its files back, or delete the topic."},
+    [REPLICAS_DAMAGED] =
+        {"replica_damaged", false,
+         "The broker's log names the partition. Other replicas refill it. If it "
+         "has none, put its files back. If none is whole, run `flotilla salvage` on "
+         "its directories groups/*.damaged-* before you delete the topic."},
     [BACKUP_FAILED] = {"backup_failed", false,
                        "The broker's log names the cause. Then run `flotilla backup create`."},
     [BACKUP_OVERDUE] = {"backup_overdue", false,
