@@ -1,6 +1,7 @@
 """Checks the data path of share groups: acquiring, acknowledging, retries and dead letters, also across a change of leader."""
 import base64
 import concurrent.futures
+import random
 import signal
 import time
 
@@ -139,6 +140,23 @@ def test_the_end_of_a_session_costs_one_attempt_while_a_fetch_begins(make_queue)
         worker.client.post("share_fetch", 2, share_session_epoch=worker.epoch, max_records=9, min_bytes=1, max_wait_ms=20, **session)
         assert closing.ask("share_acknowledge", 2, share_session_epoch=-1, **session)["error_code"] == 0
         assert not ranges(partition for topic in worker.client.take("share_fetch", 2)["responses"] for partition in topic["partitions"])
+        assert heir.take() == [(offset, offset, 2)]
+        assert heir.acknowledge((offset, offset, ACCEPT)) == 0
+
+
+def test_a_close_that_meets_the_members_next_session_leaves_no_job_locked(make_cluster):
+    queue = Queue(Brokers.of(make_cluster(size=1, shards=4, share_topic_partitions=1).start()), "q", share_record_lock_duration_ms=3600000)
+    clients = [queue.worker().client for _ in range(4)]
+    for offset in range(200):
+        worker, heir = queue.worker(), queue.worker()
+        queue.send(1)
+        assert worker.take() == [(offset, offset, 1)]
+        session = {"group_id": queue.name, "member_id": worker.member}
+        closing, opening = random.Random(offset).sample(clients, 2)
+        closing.post("share_acknowledge", 2, share_session_epoch=-1, **session)
+        opening.ask("share_fetch", 2, share_session_epoch=0, max_records=0, **session)
+        closing.take("share_acknowledge", 2)
+        opening.ask("share_acknowledge", 2, share_session_epoch=-1, **session)
         assert heir.take() == [(offset, offset, 2)]
         assert heir.acknowledge((offset, offset, ACCEPT)) == 0
 

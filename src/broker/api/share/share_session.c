@@ -257,22 +257,28 @@ static enum wire_error open_session(struct broker_shard *shard, struct share_vis
     return advance(session, visit);
 }
 
+/* A request that has closed its session goes round all shards once more, because its
+ * acknowledgements may release records too. */
 static void perform(struct shard_call *call)
 {
     struct share_visit *visit = container_of(call, struct share_visit, call);
-    if (visit->epoch == SHARE_EPOCH_CLOSE) { /* its acknowledgements may release records too */
-        stop_fetches(call->shard, visit->key);
+    if (visit->owner == 0) {
+        serve_here(call->shard, visit);
     }
-    serve_here(call->shard, visit);
+    if (visit->owner != 0 && visit->epoch == SHARE_EPOCH_CLOSE) {
+        stop_fetches(call->shard, visit->key);
+        visit->stopped_count++;
+    }
     shard_call_return(call);
 }
 
 static void returned(struct shard_call *call)
 {
     struct share_visit *visit = container_of(call, struct share_visit, call);
-    uint32_t next = (broker_shard_id(call->shard) + 1) % shard_count(call->origin->shard);
-    bool goes_on = visit->owner == 0 || visit->epoch == SHARE_EPOCH_CLOSE;
-    if (goes_on && next != broker_shard_id(call->origin)) {
+    uint32_t count = shard_count(call->origin->shard);
+    uint32_t next = (broker_shard_id(call->shard) + 1) % count;
+    if (visit->owner == 0 ? next != broker_shard_id(call->origin)
+                          : visit->epoch == SHARE_EPOCH_CLOSE && visit->stopped_count < count) {
         shard_call_send(call, next, perform);
     } else {
         visit->done(visit, visit->epoch == SHARE_EPOCH_OPEN ? open_session(call->origin, visit)

@@ -56,7 +56,8 @@ struct share_visit {
     struct shard_call call;
     struct wire_string key;
     enum wire_error error;
-    struct list_node node; /* in share_visits of the shard, until share_session_leave() */
+    uint32_t stopped_count; /* of shards on which a close has stopped the fetches */
+    struct list_node node;  /* in share_visits of the shard, until share_session_leave() */
 };
 
 /* For qsort() and bsearch(), also of structs that begin with a place. */
