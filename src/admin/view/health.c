@@ -108,9 +108,8 @@ static const struct problem_row {
                          "The broker's log names the Raft group and the cause."},
     [REPLICAS_DAMAGED] =
         {"replica_damaged", false,
-         "The broker's log names the partition. Other replicas refill it. If it "
-         "has none, put its files back. If none is whole, run `flotilla salvage` on "
-         "its directories groups/*.damaged-* before you delete the topic."},
+         "The broker's log names the partition. Two other replicas refill it. If it has fewer, "
+         "delete nothing, and follow \"No refill\" in docs/operating/EMERGENCIES.md."},
     [BACKUP_FAILED] = {"backup_failed", false,
                        "The broker's log names the cause. Then run `flotilla backup create`."},
     [BACKUP_OVERDUE] = {"backup_overdue", false,

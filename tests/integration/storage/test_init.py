@@ -1,4 +1,5 @@
 """An empty data directory may be a disk that is not mounted, so only --init lets a broker start in one."""
+import json
 import os
 import pathlib
 import shutil
@@ -322,6 +323,41 @@ def test_the_good_one_of_two_copies_takes_over_from_a_leader_with_a_damaged_batc
     recover_pair(cluster)
     assert read(cluster, "pair") == values
     assert not list(third.directory.glob("groups/1001.*"))
+    cluster.tool("topic", "reassign", "pair", "-r", 3)
+    wait_for(lambda: stores(first, b"precious"), "the refill of the damaged replica")
+
+
+@pytest.mark.slow
+def test_a_partition_without_a_whole_replica_is_rebuilt_as_the_manual_says(make_cluster):
+    cluster = make_cluster(tls=False, scrub_bytes_per_second=0).start()
+    wait_for_level(cluster, NEWEST)
+    first, third = cluster.brokers[1], cluster.brokers[3]
+    cluster.tool("topic", "create", "pair", "-p", 1, "-r", 3, "-c", "cleanup.policy=compact", "-c", "segment.ms=1")
+    cluster.tool("topic", "reassign", "pair", "--replicas", "1,3", "--wait")
+    for value in "first", "precious", "last":
+        cluster.tool("produce", "pair", "-k", value[0], "-v", value)
+    wait_for(lambda: cluster.replicas_agree("pair") and stores(third, b"last"), "both copies")
+    first.stop()
+    first.start()  # with an empty cache
+    cluster.wait_until_ready()
+    third.stop()
+    segment = next(path for path in first.directory.glob("groups/1001/*.log") if b"precious" in path.read_bytes())
+    flip_a_byte(segment, segment.read_bytes().index(b"precious"))
+    (third.directory / "meta").unlink()
+    third.start()
+    recover_pair(cluster)
+    wait_for(lambda: "No refill" in cluster.tool("cluster", "health", check=False).stdout, "the advice")
+    cluster.tool("produce", "pair", "-k", "a", "-v", "after")
+
+    saved = cluster.tool("salvage", first.directory / "groups/1001", "--from", 0, check=False)
+    assert saved.returncode == 1 and "offset 1" in saved.stderr.replace("offsets", "offset")
+    aside = cluster.tool("salvage", third.directory / "groups/1001.damaged-1", "--from", 0).stdout
+    lines = saved.stdout.splitlines()
+    lines[1:1] = [line for line in aside.splitlines() if json.loads(line)["offset"] == 1]
+    cluster.tool("topic", "delete", "pair", "--yes")
+    cluster.create_topic("pair", replication=3)
+    cluster.tool("produce", "pair", "--partition", 0, "-i", "json", stdin="\n".join(lines))
+    assert read(cluster, "pair") == ["first", "precious", "last", "after"]
 
 
 def test_a_disk_that_comes_back_shows_no_aborted_record(make_cluster):
