@@ -27,6 +27,7 @@ enum problem {
     NO_CONTROLLER,
     NO_METADATA,
     LEADERLESS,
+    LEADERS_DAMAGED,
     DISK_FULL,
     CERTIFICATE_EXPIRED,
     NO_TOKEN_KEYS,
@@ -68,6 +69,9 @@ enum problem {
     REPLICAS_DIVERGED,
 };
 
+#define AWAIT_REFILL                                                                               \
+    "The broker's log names the partition. Two other replicas refill it. If it has fewer, delete " \
+    "nothing, and follow \"No refill\" in docs/operating/EMERGENCIES.md."
 #define MAKE_ROOM                                                                                  \
     "Enlarge the disk, lower retention.ms or retention.bytes of large topics, or add a broker."
 #define RENEW "Replace the certificate files; the broker takes new ones without a restart."
@@ -86,6 +90,7 @@ static const struct problem_row {
     [LEADERLESS] = {"leaderless_partitions", true,
                     "Start the brokers that hold the replicas. If their data is lost for good, see "
                     "`flotilla cluster recover --help`."},
+    [LEADERS_DAMAGED] = {"leader_damaged", true, AWAIT_REFILL},
     [DISK_FULL] = {"disk_full", true, MAKE_ROOM},
     [CERTIFICATE_EXPIRED] = {"certificate_expired", true, RENEW},
     [NO_TOKEN_KEYS] = {"no_token_keys", true,
@@ -106,10 +111,7 @@ static const struct problem_row {
                       "recover --newest-copy` at the other one's broker."},
     [REPLICAS_FAILED] = {"replicas_failed", false,
                          "The broker's log names the Raft group and the cause."},
-    [REPLICAS_DAMAGED] =
-        {"replica_damaged", false,
-         "The broker's log names the partition. Two other replicas refill it. If it has fewer, "
-         "delete nothing, and follow \"No refill\" in docs/operating/EMERGENCIES.md."},
+    [REPLICAS_DAMAGED] = {"replica_damaged", false, AWAIT_REFILL},
     [BACKUP_FAILED] = {"backup_failed", false,
                        "The broker's log names the cause. Then run `flotilla backup create`."},
     [BACKUP_OVERDUE] = {"backup_overdue", false,
@@ -232,6 +234,13 @@ static void check_report(struct findings *findings, const struct view_broker *br
         add_problem(findings, REPLICAS_FAILED,
                     "Broker %u has stopped %" PRId64 " replica%s after an error.", broker->id,
                     broker->failed_replicas, text_plural(broker->failed_replicas));
+    }
+    if (broker->stalled_partitions > 0) {
+        add_problem(findings, LEADERS_DAMAGED,
+                    "Broker %u leads %" PRId64
+                    " partition%s that it cannot serve, because of damaged data.",
+                    broker->id, broker->stalled_partitions,
+                    text_plural(broker->stalled_partitions));
     }
     if (broker->damaged_replicas > 0) {
         add_problem(findings, REPLICAS_DAMAGED,

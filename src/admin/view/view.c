@@ -186,6 +186,7 @@ void view_take_report(struct cluster_view *view, struct view_broker *broker, str
         add_known(&broker->connections, shard->connections);
         add_known(&broker->failed_replicas, shard->failed_replicas);
         add_known(&broker->damaged_replicas, shard->damaged_replicas);
+        add_known(&broker->stalled_partitions, shard->stalled_partitions);
         add_known(&broker->diverged_directories, shard->diverged_directories);
         add_known(&view->omitted_groups, shard->omitted_groups);
         view->group_count += (size_t)shard->groups_count;

@@ -69,6 +69,7 @@ struct view_broker {
     int64_t connections;
     int64_t failed_replicas;
     int64_t damaged_replicas;
+    int64_t stalled_partitions;
     int64_t diverged_directories;
     int64_t upload_lag_ms; /* the highest of its shards */
     /* Findings of tiered storage: */

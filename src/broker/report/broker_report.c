@@ -277,7 +277,11 @@ static void copy_replica(struct report *report, struct partition *partition,
         .bytes_out = (int64_t)replica->traffic.bytes_out,
         .load = (int64_t)partition_load(partition),
     };
-    if (replica_leadership(replica->group).leader == report->shard->broker_id) {
+    struct applier_leadership leadership = replica_leadership(replica->group);
+    if (leadership.leader == report->shard->broker_id) {
+        response->stalled_partitions +=
+            !leadership.is_leader &&
+            replica_group_is_damaged(report->shard->replicas, replica_group_id(replica->group));
         list_lagging(report, replica->group, &response->replicas[response->replicas_count - 1]);
     }
     if (replica->is_internal) {

@@ -109,6 +109,12 @@ static int64_t read_segment(struct salvage *salvage, const char *path)
 /* Returns false after a message. */
 static bool read_segments(struct salvage *salvage, const glob_t *segments)
 {
+    int64_t first_offset = base_offset_of(segments->gl_pathv[0]);
+    if (first_offset > salvage->from_offset) {
+        tool_fail("warning: this copy begins at offset %lld; earlier records were deleted, or are "
+                  "only in tiered storage",
+                  (long long)first_offset);
+    }
     for (size_t i = 0; i < segments->gl_pathc; i++) {
         bool is_last = i + 1 == segments->gl_pathc;
         int64_t end_offset = read_segment(salvage, segments->gl_pathv[i]);

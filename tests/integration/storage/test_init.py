@@ -354,10 +354,9 @@ def test_a_partition_without_a_whole_replica_is_rebuilt_as_the_manual_says(make_
     aside = cluster.tool("salvage", third.directory / "groups/1001.damaged-1", "--from", 0).stdout
     lines = saved.stdout.splitlines()
     lines[1:1] = [line for line in aside.splitlines() if json.loads(line)["offset"] == 1]
-    cluster.tool("topic", "delete", "pair", "--yes")
-    cluster.create_topic("pair", replication=3)
-    cluster.tool("produce", "pair", "--partition", 0, "-i", "json", stdin="\n".join(lines))
-    assert read(cluster, "pair") == ["first", "precious", "last", "after"]
+    cluster.tool("topic", "create", "copy", "-p", 1, "-c", "cleanup.policy=compact")
+    cluster.tool("produce", "copy", "--partition", 0, "-i", "json", stdin="\n".join(lines))
+    assert read(cluster, "copy") == ["first", "precious", "last", "after"]
 
 
 def test_a_disk_that_comes_back_shows_no_aborted_record(make_cluster):
