@@ -72,9 +72,9 @@ class PortLease:
             lock.close()
 
 
-def wait_for(condition, what, seconds=None):
+def wait_for(condition, what, seconds=None, pause_seconds=None):
     """Polls until condition() is true and returns its value. Fails with the text of what was missing.
-    The pauses grow with the wait, because many conditions start the tool or read all metrics."""
+    Unless they are given, the pauses grow with the wait, because many conditions start the tool or read all metrics."""
     begin = time.monotonic()
     while True:
         value = condition()
@@ -83,7 +83,7 @@ def wait_for(condition, what, seconds=None):
         waited = time.monotonic() - begin
         if waited > (seconds or PATIENCE_SECONDS):
             raise AssertionError(f"waited in vain for: {what}")
-        time.sleep(min(0.2, max(0.02, waited / 25)))
+        time.sleep(pause_seconds or min(0.2, max(0.02, waited / 25)))
 
 
 def new_data_flags(folder):
