@@ -37,6 +37,10 @@ if compiler.get_id() == 'clang' and get_option('b_sanitize').contains('address')
   # Zeros would hide the read of an uninitialized variable.  The pattern is no valid bool, pointer or length.
   add_project_arguments('-ftrivial-auto-var-init=pattern', language: languages)
 endif
+if get_option('b_sanitize').contains('undefined')
+  # If the program went on after a report, gcc would warn of the null pointers on that path.
+  add_project_arguments('-fno-sanitize-recover=undefined', language: languages)
+endif
 if get_option('branch_coverage')
   # A program writes its counters only if LLVM_PROFILE_FILE names a file.
   add_project_arguments('-fprofile-instr-generate=/dev/null', language: languages)
@@ -47,7 +51,7 @@ if get_option('fuzz')
   if not get_option('b_sanitize').contains('address')
     error('-Dfuzz=true needs -Db_sanitize=address,undefined')
   endif
-  add_project_arguments('-fsanitize=fuzzer-no-link', '-fno-sanitize-recover=undefined', language: languages)
+  add_project_arguments('-fsanitize=fuzzer-no-link', language: languages)
 endif
 
 # The broker is optimized as a whole, which saves processor time when many partitions are busy.  The objects also hold
