@@ -355,10 +355,11 @@ def value_via(client, kind, name, config):
     return told["value"]
 
 
-def test_every_broker_reports_an_altered_config_at_once(shared_cluster, topic_name):
+def test_every_broker_reports_an_altered_config_at_once(make_cluster, topic_name):
     """Any broker may take the change, and any other may be asked next, without a pause."""
-    shared_cluster.create_topic(topic_name, replication=1)
-    clients = [Client(broker.kafka_port) for broker in shared_cluster.brokers.values()]
+    cluster = make_cluster().start()  # not the shared one, because this test changes the retention of all topics
+    cluster.create_topic(topic_name, replication=1)
+    clients = [Client(broker.kafka_port) for broker in cluster.brokers.values()]
     for number in range(120):
         altering = clients[number % 3]
         alter = set_via if number % 2 == 0 else replace_via
@@ -386,9 +387,10 @@ def test_a_dead_broker_does_not_hold_up_an_altered_config(make_cluster):
         assert [value_via(client, TOPIC, "t", "retention.ms") for client in clients] == [str(5000 + number)] * 2
 
 
-def test_every_broker_lists_the_resources_that_have_configs(shared_cluster, topic_name):
-    shared_cluster.create_topic(topic_name, replication=3)
-    for broker in shared_cluster.brokers.values():
+def test_every_broker_lists_the_resources_that_have_configs(make_cluster, topic_name):
+    cluster = make_cluster().start()  # a shared one may have configured groups, or transaction coordinators
+    cluster.create_topic(topic_name, replication=3)
+    for broker in cluster.brokers.values():
         with Client(broker.kafka_port) as client:
             def listed(*types):
                 answer = client.ask("list_config_resources", 1, resource_types=list(types))
