@@ -64,6 +64,9 @@ if (get_option('whole_program') and compiler.get_id() == 'gcc' and not get_optio
   whole_program_arguments = ['-flto', '-flto=auto'] # only the first form overrides -fno-lto
 endif
 
+# The tool reads a replica's files with a few functions of log and replica.  This lets its linker drop all others.
+separate_sections = ['-ffunction-sections', '-fdata-sections']
+
 source_include = include_directories('src')
 thread_dependency = dependency('threads')
 python = find_program('python3')
@@ -130,21 +133,22 @@ flotillad = executable('flotillad', flotillad_sources, protobuf_loader_sources, 
   dependencies: [base_dependency, io_dependency, wire_dependency, cluster_dependency, broker_dependency,
                  admin_dependency, schema_dependency, dependency('yaml-0.1'), thread_dependency])
 client_dependency = [cluster_dependency, archive_dependency, delay_dependency, share_dependency, redrive_dependency,
-                     schema_dependency]
+                     schema_dependency, replica_dependency]
 if client_options.length() > 0
   client_dependency = declare_dependency(
     link_with: static_library('client', base_sources, wire_sources, wire_generated, cluster_sources, archive_sources,
-      delay_sources, share_sources, redrive_sources, schema_sources, pattern_sources,
+      delay_sources, share_sources, redrive_sources, schema_sources, pattern_sources, io_sources, raft_sources,
+      log_sources, replica_sources,
       override_options: client_options + ['cpp_std=c++17'],
       include_directories: source_include,
-      dependencies: wire_compression_dependencies),
+      dependencies: [wire_compression_dependencies, openssl_dependency, seccomp_dependency, store_dependencies, curl_headers]),
     include_directories: source_include,
     sources: wire_generated_headers,
     dependencies: [wire_compression_dependencies, re2_dependency])
 endif
 flotilla = executable('flotilla', flotilla_sources, protobuf_loader_sources, version_source,
   install: true,
-  link_args: program_link_arguments,
+  link_args: program_link_arguments + ['-Wl,--gc-sections'],
   link_depends: plugins['flotilla'],
   override_options: client_options,
   include_directories: source_include,

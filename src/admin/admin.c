@@ -4,6 +4,7 @@
  */
 #include "admin/admin.h"
 
+#include "admin/call/shard_query.h"
 #include "admin/http_port.h"
 #include "admin/registry/rest_api.h"
 #include "base/memory.h"
@@ -129,5 +130,6 @@ void admin_stop(struct admin *admin)
     }
     observer_free(admin->blank.observer);
     schema_source_free(admin->blank.schemas);
+    shard_query_discard_late(admin->blank.broker);
     memory_free(admin);
 }

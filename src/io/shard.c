@@ -379,3 +379,13 @@ void shard_post_from_outside(struct shard *shard, struct shard_message *message)
     shard_push(&shard->inbox_outside, &stack);
     io_loop_wake(shard->loop);
 }
+
+struct shard_message *shard_take_late(struct shard *shard)
+{
+    struct list_node *node = shard->has_thread ? NULL : atomic_load(&shard->inbox_outside);
+    if (node == NULL) {
+        return NULL;
+    }
+    atomic_store(&shard->inbox_outside, node->next);
+    return container_of(node, struct shard_message, node);
+}

@@ -65,5 +65,8 @@ void shard_post(struct shard *from, uint32_t to, struct shard_message *message);
  * site has its own message, zeroed except for deliver.  Posting the message again before its
  * delivery has no effect. */
 void shard_post_from_outside(struct shard *shard, struct shard_message *message);
+/* Takes a message from outside that has come after the shard's end, so that its owner can free it.
+ * Returns NULL when there is none, and until shards_join(). */
+struct shard_message *shard_take_late(struct shard *shard);
 
 #endif

@@ -39,6 +39,7 @@ foreach part : ['wal', 'compaction', 'recycling']
   subdir(part)
 endforeach
 log_library = static_library('log', log_sources,
+  c_args: separate_sections,
   include_directories: source_include,
   dependencies: [base_dependency, io_dependency, wire_dependency])
 log_dependency = declare_dependency(link_with: log_library, include_directories: source_include,

@@ -24,6 +24,7 @@ struct applier;
 /* The leadership of a group, as the applier sees it. */
 struct applier_leadership {
     bool is_leader;  /* true once an entry of the leader's own term is committed and applied */
+    bool is_blocked; /* this replica cannot read a committed entry, so is_leader will not come */
     uint32_t leader; /* node id; 0: unknown */
     uint64_t term;
 };

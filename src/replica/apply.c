@@ -148,6 +148,7 @@ static void read_done(struct log_read *read, int result, const struct log_entry 
         if (is_misplaced || replica_read_met_damage(result)) {
             group->is_apply_blocked = true;
             replica_group_damaged(group, "committed entries cannot be read");
+            replica_apply_mark(group);
         } else if (result < 0) {
             trace_warn("group %llu: committed entries cannot be read: %s; the broker tries again",
                        (unsigned long long)group->id, strerror(-result));
@@ -207,8 +208,8 @@ static void read_more(struct replica_group *group)
 static bool leadership_is(const struct applier_leadership *left,
                           const struct applier_leadership *right)
 {
-    return left->is_leader == right->is_leader && left->leader == right->leader &&
-           left->term == right->term;
+    return left->is_leader == right->is_leader && left->is_blocked == right->is_blocked &&
+           left->leader == right->leader && left->term == right->term;
 }
 
 static void count_leadership(struct replica_group *group,
@@ -231,6 +232,7 @@ static void tell_leadership(struct replica_group *group)
             raft_is_ready_leader(group->raft) && group->applied_index >= group->term_start_index,
         .leader = raft_leader(group->raft),
         .term = raft_term(group->raft),
+        .is_blocked = group->is_apply_blocked,
     };
     ensure(leadership.term >= group->leadership.term);
     ensure(!leadership.is_leader || leadership.leader == group->manager->options.broker_id);

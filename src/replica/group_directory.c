@@ -100,7 +100,7 @@ static void decode_fields(struct wire_cursor *cursor, int16_t format,
     record->description_length = length;
 }
 
-static bool decode_record(struct replica_group_record *record, const struct buf *content)
+bool replica_record_decode(struct replica_group_record *record, const struct buf *content)
 {
     memset(record, 0, sizeof *record);
     struct wire_cursor cursor;
@@ -155,7 +155,7 @@ enum replica_record_state replica_record_read(const char *data_directory, uint64
         return *result == -EFBIG ? RECORD_DAMAGED : RECORD_UNREADABLE;
     }
     enum replica_record_state state = RECORD_WHOLE;
-    if (!decode_record(record, content)) {
+    if (!replica_record_decode(record, content)) {
         state = may_be_torn(content) ? RECORD_INCOMPLETE : RECORD_DAMAGED;
     }
     buf_release(content);
@@ -194,7 +194,7 @@ static int verify_record(const struct io_file *file)
         struct buf *content = buf_new((size_t)size);
         memcpy(content->data, data, (size_t)size);
         content->length_bytes = (size_t)size;
-        result = decode_record(&record, content) ? 0 : -EBADMSG;
+        result = replica_record_decode(&record, content) ? 0 : -EBADMSG;
         buf_release(content);
     }
     log_window_free(&window);

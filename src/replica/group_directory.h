@@ -57,6 +57,8 @@ enum replica_record_state {
     RECORD_UNREADABLE, /* *result is the errno */
 };
 
+/* Returns false unless the content is a whole record. */
+bool replica_record_decode(struct replica_group_record *record, const struct buf *content);
 /* Reads groups/<id>/group. */
 enum replica_record_state replica_record_read(const char *data_directory, uint64_t raft_group_id,
                                               struct replica_group_record *record, int *result);
@@ -67,6 +69,10 @@ enum replica_record_state replica_record_find(const char *data_directory, uint64
 /* Reads the record of a running group again, from the medium.  Returns 0, -EBADMSG when the record
  * is missing or damaged, or another errno. */
 int replica_record_verify(const char *data_directory, uint64_t raft_group_id);
+
+/* Reads the applier's state in the snapshot of a directory, and the last index that it covers.
+ * Returns false without a valid snapshot.  The caller releases state->buf. */
+bool replica_snapshot_read(const char *directory, uint64_t *index, struct buf_slice *state);
 
 /* Creates the directory and its record without a sync.  *file stays open, so that the caller can
  * sync it. */

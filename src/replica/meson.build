@@ -40,6 +40,7 @@ replica_sources = files(
   'write_ahead.c',
 )
 replica_library = static_library('replica', replica_sources,
+  c_args: separate_sections,
   include_directories: source_include,
   dependencies: [base_dependency, io_dependency, wire_dependency, raft_dependency, log_dependency])
 replica_dependency = declare_dependency(link_with: replica_library, include_directories: source_include,

@@ -100,6 +100,22 @@ bool replica_snapshot_unwrap(struct replica_snapshot *snapshot, struct buf *enve
     return true;
 }
 
+bool replica_snapshot_read(const char *directory, uint64_t *index, struct buf_slice *state)
+{
+    uint64_t term = 0;
+    uint64_t next_offset = 0;
+    struct buf *envelope = NULL;
+    struct replica_snapshot snapshot;
+    bool is_valid = log_snapshot_read(directory, index, &term, &next_offset, &envelope) == 0 &&
+                    replica_snapshot_unwrap(&snapshot, envelope);
+    buf_release(envelope);
+    if (is_valid) {
+        *index = snapshot.place.index;
+        *state = snapshot.content;
+    }
+    return is_valid;
+}
+
 void replica_snapshot_release(struct replica_snapshot *snapshot)
 {
     buf_release(snapshot->envelope);

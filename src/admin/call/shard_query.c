@@ -69,3 +69,17 @@ bool shard_query(struct broker_shard *shard, struct shard_query call, uint32_t w
     }
     return is_answered;
 }
+
+void shard_query_discard_late(struct broker *broker)
+{
+    for (uint32_t i = 0; i < broker_shard_count(broker); i++) {
+        struct shard_message *message;
+        while ((message = shard_take_late(broker_shard_at(broker, i)->shard)) != NULL) {
+            if (message->deliver == answer) {
+                struct ask *ask = container_of(message, struct ask, message);
+                ask->call.discard(ask->call.data);
+                free_ask(ask);
+            }
+        }
+    }
+}

@@ -110,7 +110,9 @@ static const struct problem_row {
                       "replicas, and the data of one is lost for good, run `flotilla cluster "
                       "recover --newest-copy` at the other one's broker."},
     [REPLICAS_FAILED] = {"replicas_failed", false,
-                         "The broker's log names the Raft group and the cause."},
+                         "The broker's log names the Raft group and the cause. If its files are "
+                         "damaged or missing, and no other replica refills it, delete nothing, and "
+                         "follow \"No refill\" in docs/operating/EMERGENCIES.md."},
     [REPLICAS_DAMAGED] = {"replica_damaged", false, AWAIT_REFILL},
     [BACKUP_FAILED] = {"backup_failed", false,
                        "The broker's log names the cause. Then run `flotilla backup create`."},

@@ -223,7 +223,7 @@ static void lead_confirmed(void *context, bool confirmed)
 
 /* A request waits while the leader is taking over, as a produce or a fetch does.  Clients ask for
  * the ends of a log once, and some of them treat a refusal as the response.  The wait ends with the
- * election, whatever its result. */
+ * election, whatever its result, or when damage keeps the leader from ever being ready. */
 static void begin(struct offset_item *item)
 {
     struct partition *partition = partition_of_item(&item->head);
@@ -233,7 +233,11 @@ static void begin(struct offset_item *item)
     }
     enum wire_error error = partition_leads(partition, &item->head);
     if (error != WIRE_ERROR_NONE && partition_takes_over(partition)) {
-        list_append(&partition->offsets, &item->node);
+        if (partition->leadership.is_blocked) {
+            complete(item, WIRE_ERROR_KAFKA_STORAGE_ERROR);
+        } else {
+            list_append(&partition->offsets, &item->node);
+        }
         return;
     }
     if (error == WIRE_ERROR_NONE) {

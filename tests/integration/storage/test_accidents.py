@@ -600,9 +600,6 @@ def test_health_names_an_only_replica_that_runs_with_a_damaged_batch(make_cluste
     cluster.tool("consume", "t", "--exit", "--timeout-ms", 1000, check=False)
     assert "Broker 1 has 1 replica with data" in wait_for(lambda: problems(cluster).get("replica_damaged"), "the warning")
     assert "leads 1 partition that it cannot serve" in wait_for(lambda: problems(cluster).get("leader_damaged"), "the outage")
-    folder = shutil.copytree(broker.directory / "groups/1001", cluster.directory / "copy")
-    min(folder.glob("*.log")).unlink()
-    assert "this copy begins at offset 1;" in cluster.tool("salvage", folder, "--from", 0, check=False).stderr
     cluster.tool("topic", "delete", "t", "--yes")
     wait_for(lambda: not {"replica_damaged", "leader_damaged"} & problems(cluster).keys(), "its end")
 

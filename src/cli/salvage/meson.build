@@ -1,0 +1,5 @@
+cli_salvage_sources = files(
+  'salvage_archive.c',
+  'salvage_replica.c',
+  'salvage_segments.c',
+)

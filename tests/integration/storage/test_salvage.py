@@ -1,0 +1,196 @@
+"""`flotilla salvage` prints what a consumer could read of a replica, or names the offsets that it lacks."""
+import json
+import random
+import shutil
+
+import mirrored
+import pytest
+from admin.test_health_of_configs import problems
+from cluster import wait_for
+from share_consumer import create_topic
+from storage.test_last_copy import values_of
+from transactional import Brokers, Producer, succeed
+
+VALUES = [f"value-{number}" for number in range(6)]
+TIERED = {"segment.ms": "1", "remote.storage.enable": "true", "local.retention.ms": "1"}
+
+
+def salvage(cluster, *options, folder=None):
+    result = cluster.tool("salvage", folder or folder_of(cluster), "--from", 0, *options, check=False)
+    return result.returncode, values_of(result.stdout), result.stderr
+
+
+def folder_of(cluster):
+    return cluster.brokers[1].directory / "groups/1001"
+
+
+def filled(make_cluster, *options):
+    cluster = make_cluster(size=1, tls=False).start()
+    cluster.tool("topic", "create", "t", "-p", 1, *options)
+    for value in VALUES:
+        cluster.tool("produce", "t", "-v", value)
+    return cluster
+
+
+def batch_positions(content):
+    positions = [0]
+    while positions[-1] < len(content):
+        positions.append(positions[-1] + 12 + int.from_bytes(content[positions[-1] + 8:positions[-1] + 12], "big"))
+    return positions
+
+
+def test_any_flipped_bit_costs_at_most_its_batch_and_is_named(make_cluster):
+    cluster = filled(make_cluster)
+    assert cluster.brokers[1].stop() == 0
+    assert salvage(cluster)[:2] == (0, VALUES)
+    (segment,) = folder_of(cluster).glob("*.log")
+    whole = segment.read_bytes()
+    positions = batch_positions(whole)
+    for number in 0, 2, 5:
+        for byte, bit in [(7, 1), (7, 2), (7, 64), (5, 1), (0, 128), (11, 8), (16, 1), (26, 4), (65, 1)]:
+            content = bytearray(whole)
+            content[positions[number] + byte] ^= bit
+            segment.write_bytes(content)
+            status, values, words = salvage(cluster)
+            assert (status, values) == (1, VALUES[:number] + VALUES[number + 1:]), (number, byte, bit)
+            assert f"the offsets {number} to " in words
+
+    content = bytearray(whole)
+    content[positions[1] + 65] ^= 1
+    content[positions[2] + 7] ^= 64
+    segment.write_bytes(content)
+    status, values, words = salvage(cluster)
+    assert (status, values) == (1, VALUES[:1] + VALUES[3:]) and "the offsets 1 to 2 " in words
+
+
+def test_random_damage_gives_all_records_or_status_1(make_cluster):
+    cluster = filled(make_cluster, "-c", "segment.ms=1")
+    assert cluster.brokers[1].stop() == 0
+    files = {path: path.read_bytes() for path in sorted(folder_of(cluster).iterdir()) if path.suffix != ".index"}
+    for seed in range(100):
+        draw = random.Random(seed)
+        damaged = draw.sample(list(files), draw.randint(1, 3))
+        for path in damaged:
+            content = files[path]
+            at = draw.randrange(len(content) + 1)
+            other = draw.choice([bytes(draw.randint(1, 600)), draw.randbytes(draw.randint(1, 9)), draw.choice(list(files.values()))])
+            path.write_bytes(draw.choice([content[:at], content[:at] + other + content[at + len(other):]]))
+        status, values, _ = salvage(cluster)
+        assert (status, values) == (0, VALUES) or (status == 1 and values == [each for each in VALUES if each in values]), seed
+        for path in damaged:
+            path.write_bytes(files[path])
+
+
+@pytest.mark.parametrize("lost", [slice(0, 1), slice(2, 3), slice(4, 6), slice(0, 6)], ids=["first", "middle", "last", "all"])
+def test_missing_segments_are_named(make_cluster, lost):
+    cluster = filled(make_cluster, "-c", "segment.ms=1")
+    assert cluster.brokers[1].stop() == 0
+    for segment in sorted(folder_of(cluster).glob("*.log"))[lost]:
+        segment.unlink()
+    aside = shutil.copytree(folder_of(cluster), cluster.directory / "aside")
+    for folder in folder_of(cluster), aside:
+        status, values, words = salvage(cluster, folder=folder)
+        assert (status, values) == (1, VALUES[:lost.start] + VALUES[lost.stop:])
+        assert f"the offsets {lost.start} to {lost.stop - 1} are damaged or missing" in words
+    cluster.brokers[1].start()
+    wait_for(lambda: "No refill" in cluster.tool("cluster", "health", check=False).stdout, "the advice")
+
+
+def test_an_end_that_is_lost_after_a_crash_is_named(make_cluster):
+    cluster = filled(make_cluster)
+    (segment,) = folder_of(cluster).glob("*.log")
+    copy = cluster.directory / "copy"
+
+    def names_the_end():
+        shutil.rmtree(copy, ignore_errors=True)
+        shutil.copytree(folder_of(cluster), copy / "groups/1001")
+        shutil.copy(cluster.brokers[1].directory / "commit-checkpoint", copy)
+        content = segment.read_bytes()
+        kept = batch_positions(content)[4]
+        (copy / "groups/1001" / segment.name).write_bytes(content[:kept] + bytes(len(content) - kept))
+        status, values, words = salvage(cluster, folder=copy / "groups/1001")
+        return (status, values) == (1, VALUES[:4]) and "the offsets 4 to 5 " in words
+    wait_for(names_the_end, "the commit index on the disk")
+    assert salvage(cluster)[:2] == (0, VALUES)
+
+
+def test_trimmed_records_stay_deleted(make_cluster):
+    cluster = make_cluster(size=1, tls=False).start()
+    cluster.tool("topic", "create", "t", "-p", 1)
+    cluster.tool("produce", "t", stdin="\n".join(VALUES) + "\n")
+    cluster.tool("topic", "trim", "t", "--before", 2)
+    assert cluster.brokers[1].stop() == 0
+    status, values, words = salvage(cluster)
+    assert (status, values) == (0, VALUES[2:]) and "this copy begins at offset 2;" in words
+    (folder_of(cluster) / "epochs").unlink()
+    status, _, words = salvage(cluster)
+    assert status == 1 and "may have deleted records" in words
+
+
+def test_describe_shows_the_partitions_beside_a_damaged_leader(make_cluster):
+    cluster = make_cluster(size=1, tls=False).start()
+    cluster.tool("topic", "create", "t", "-p", 2, "-c", "segment.ms=1")
+    for partition, value in (0, "first"), (0, "precious"), (0, "last"), (1, "other"):
+        cluster.tool("produce", "t", "-p", partition, "-v", value)
+    assert cluster.brokers[1].stop() == 0
+    for path in folder_of(cluster).glob("*.log"):
+        path.write_bytes(path.read_bytes().replace(b"precious", b"precioux"))
+    cluster.start()
+    wait_for(lambda: "leader_damaged" in problems(cluster), "the outage")
+    described = json.loads(cluster.tool("topic", "describe", "t", "-o", "json", "--timeout-ms", 1000).stdout)
+    assert [partition["end_offset"] for partition in described["partitions"]] == [None, 1]
+
+
+def wait_for_eviction(cluster, value):
+    def is_evicted():
+        try:
+            return not any(value.encode() in path.read_bytes() for path in folder_of(cluster).glob("*.log"))
+        except FileNotFoundError:
+            return False
+    wait_for(is_evicted, "the end of the local retention")
+
+
+def test_a_tiered_partition_comes_from_the_archive_and_the_segments(make_cluster, tmp_path):
+    url = f"file://{tmp_path}/archive"
+    cluster = make_cluster(size=1, tls=False, archive_url=url, retention_check_ms=100, transaction_topic_partitions=1).start()
+    brokers = Brokers.of(cluster)
+    create_topic(brokers, "t", configs=TIERED)
+    cluster.tool("produce", "t", stdin="trimmed\nkept\n")
+    producers = [Producer(brokers, name).init() for name in ("one", "two")]
+    for number in range(3):
+        for place, producer in enumerate(producers):
+            producer.send("t", [f"{place}-{number}"])
+        for place, producer in enumerate(producers):
+            succeed(producer.try_end((place + number) % 2 == 0))
+    cluster.tool("produce", "t", "-v", "archived")
+    wait_for_eviction(cluster, "archived")
+    cluster.tool("topic", "trim", "t", "--before", 1)
+    cluster.tool("topic", "configure", "t", "local.retention.ms=1d")
+    cluster.tool("produce", "t", "-v", "local")
+    everything = ["kept", "0-0", "1-1", "0-2", "archived", "local"]
+    assert cluster.tool("consume", "t", "--exit").stdout.split() == everything
+    assert cluster.brokers[1].stop() == 0
+
+    assert salvage(cluster, "--archive", url)[:2] == (0, everything)
+    status, values, words = salvage(cluster)
+    assert (status, values) == (1, ["local"]) and "the offsets 1 to 14 are only in the archive" in words
+    lost = next(path for path in tmp_path.glob("archive/*/tiered/*/1001/*") if b"kept" in path.read_bytes())
+    lost.unlink()
+    status, values, words = salvage(cluster, "--archive", url)
+    assert status == 1 and "kept" not in values and "local" in values and "the offsets 1 to " in words and lost.name in words
+    (folder_of(cluster) / "snapshot").unlink()
+    status, values, words = salvage(cluster, "--archive", url)
+    assert (status, values) == (1, ["local"]) and "unknown whether the offsets below 15" in words
+
+
+def test_a_tiered_mirror_comes_from_the_archive_too(make_cluster, tmp_path):
+    """Its snapshot has a section before the list of objects."""
+    url = f"file://{tmp_path}/archive"
+    cluster = make_cluster(size=1, tls=False, archive_url=url, retention_check_ms=100).start()
+    brokers = Brokers.of(cluster)
+    mirrored.create(brokers, "t", TIERED)
+    for offset, value in enumerate(VALUES):
+        mirrored.append(brokers, "t", mirrored.plain(offset, value.encode()))
+    wait_for_eviction(cluster, VALUES[-1])
+    assert cluster.brokers[1].stop() == 0
+    assert salvage(cluster, "--archive", url)[:2] == (0, VALUES)
