@@ -206,6 +206,10 @@ static void test_posts_from_outside_reach_a_sleeping_shard(void **state)
     }
     shards_join(shards);
     assert_int_equal(atomic_load(&outside_count), 100);
+    assert_null(shard_take_late(shards_get(shards, 0)));
+    shard_post_from_outside(shards_get(shards, 0), &outside);
+    assert_ptr_equal(shard_take_late(shards_get(shards, 0)), &outside);
+    assert_null(shard_take_late(shards_get(shards, 0)));
     shards_free(shards);
 }
 
