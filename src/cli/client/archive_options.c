@@ -4,6 +4,10 @@
  */
 #include "cli/client/archive_options.h"
 
+#include "base/memory.h"
+
+#include <stdio.h>
+
 struct io_store *archive_open(const struct tool_options *options, const char *url)
 {
     char error[IO_STORE_ERROR_SIZE];
@@ -25,4 +29,30 @@ struct io_store *archive_open(const struct tool_options *options, const char *ur
         tool_fail("cannot open the archive: %s", error);
     }
     return store;
+}
+
+bool archive_visit_folder(struct io_store *store, const char *folder,
+                          bool (*visit)(const struct io_store_entry *entry, void *context),
+                          void *context)
+{
+    struct io_store_page *page = NULL;
+    bool is_good = true;
+    do {
+        struct io_store_request request = {.operation = IO_STORE_LIST,
+                                           .cursor = page != NULL ? page->cursor : NULL,
+                                           .is_shallow = folder[0] == '\0'};
+        snprintf(request.key, sizeof request.key, "%s", folder);
+        is_good = io_store_run(store, &request) == IO_STORE_OK;
+        if (!is_good) {
+            tool_fail("cannot list the archive: %s", request.error);
+            break;
+        }
+        memory_free(page);
+        page = request.page;
+        for (uint32_t i = 0; i < page->count && is_good; i++) {
+            is_good = visit(&page->entries[i], context);
+        }
+    } while (is_good && page->cursor[0] != '\0');
+    memory_free(page);
+    return is_good;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * archive_options.h -- opens an archive without a broker.  The options are the broker's config keys
- * archive_*.
+ * archive_options.h -- opens and lists an archive without a broker.  The options are the broker's
+ * config keys archive_*.
  *
  * Locality: main thread.
  */
@@ -26,5 +26,10 @@
 
 /* Returns the store of the URL, or NULL after a message.  The caller calls io_store_close(). */
 struct io_store *archive_open(const struct tool_options *options, const char *url);
+/* Calls visit for each object in a folder, or for each cluster's folder in "", until it returns
+ * false.  Returns false then, and after a message. */
+bool archive_visit_folder(struct io_store *store, const char *folder,
+                          bool (*visit)(const struct io_store_entry *entry, void *context),
+                          void *context);
 
 #endif

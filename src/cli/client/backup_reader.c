@@ -5,6 +5,7 @@
 #include "cli/client/backup_reader.h"
 
 #include "base/array.h"
+#include "cli/client/archive_options.h"
 #include "cli/tool/output.h"
 #include "cli/tool/tool.h"
 
@@ -25,34 +26,10 @@ struct search {
     size_t capacity;
 };
 
-static bool visit_folder(struct search *search, const char *folder,
-                         bool (*visit)(struct search *search, const char *key))
+static bool visit_manifest(const struct io_store_entry *entry, void *context)
 {
-    struct io_store_page *page = NULL;
-    bool is_good = true;
-    do {
-        struct io_store_request request = {.operation = IO_STORE_LIST,
-                                           .cursor = page != NULL ? page->cursor : NULL,
-                                           .is_shallow = folder[0] == '\0'};
-        snprintf(request.key, sizeof request.key, "%s", folder);
-        is_good = io_store_run(search->store, &request) == IO_STORE_OK;
-        if (!is_good) {
-            tool_fail("cannot list the archive: %s", request.error);
-            break;
-        }
-        memory_free(page);
-        page = request.page;
-        for (uint32_t i = 0; i < page->count && is_good; i++) {
-            is_good = visit(search, page->entries[i].key);
-        }
-    } while (is_good && page->cursor[0] != '\0');
-    memory_free(page);
-    return is_good;
-}
-
-static bool visit_manifest(struct search *search, const char *key)
-{
-    const char *name = manifest_key_name(key, &search->cluster_id, MANIFEST_FINAL);
+    struct search *search = context;
+    const char *name = manifest_key_name(entry->key, &search->cluster_id, MANIFEST_FINAL);
     if (name != NULL) {
         array_reserve(search->places, search->capacity, search->count + 1);
         struct backup_place *place = &search->places[search->count++];
@@ -62,8 +39,10 @@ static bool visit_manifest(struct search *search, const char *key)
     return true;
 }
 
-static bool visit_cluster(struct search *search, const char *key)
+static bool visit_cluster(const struct io_store_entry *entry, void *context)
 {
+    struct search *search = context;
+    const char *key = entry->key;
     char digits[3] = "";
     for (size_t i = 0; i < sizeof search->cluster_id.bytes && 2 * i + 1 < strlen(key); i++) {
         memcpy(digits, key + 2 * i, 2);
@@ -71,8 +50,9 @@ static bool visit_cluster(struct search *search, const char *key)
     }
     char folder[ARCHIVE_KEY_BYTES];
     return strcmp(key, archive_cluster_prefix(folder, &search->cluster_id)) != 0 ||
-           visit_folder(search, manifest_key(folder, &search->cluster_id, MANIFEST_FINAL, ""),
-                        visit_manifest);
+           archive_visit_folder(search->store,
+                                manifest_key(folder, &search->cluster_id, MANIFEST_FINAL, ""),
+                                visit_manifest, search);
 }
 
 static int compare_places(const void *left, const void *right)
@@ -84,7 +64,7 @@ static int compare_places(const void *left, const void *right)
 bool backup_places_list(struct io_store *store, struct backup_place **places, size_t *count)
 {
     struct search search = {.store = store};
-    bool is_listed = visit_folder(&search, "", visit_cluster);
+    bool is_listed = archive_visit_folder(store, "", visit_cluster, &search);
     if (search.count > 0) {
         qsort(search.places, search.count, sizeof search.places[0], compare_places);
     }

@@ -92,8 +92,9 @@ void leaders_try(struct admin_client *admin, const struct partition_set *partiti
             if (is_pending(errors[i]) && partitions->items[i]->topic->is_deleted) {
                 errors[i] = (struct partition_error){.code = WIRE_ERROR_NONE};
             }
-            is_any_pending |= is_pending(errors[i]) &&
-                              (wait.awaits_elections || partitions->items[i]->leader >= 0);
+            bool is_offline = partitions->items[i]->leader < 0 ||
+                              errors[i].code == WIRE_ERROR_KAFKA_STORAGE_ERROR;
+            is_any_pending |= is_pending(errors[i]) && (wait.awaits_elections || !is_offline);
         }
     } while (is_any_pending && admin_refresh(admin, wait.deadline_ms));
 }

@@ -18,16 +18,30 @@
 
 #define OFFSET_IN_NAME "-at-"
 
+/* Returns false after a message. */
+static bool take_kept(const struct tool_options *options, struct map *kept)
+{
+    const char *text;
+    int cursor = 0;
+    while ((text = tool_next_value(options, "--keep", &cursor)) != NULL) {
+        int64_t offset = 0;
+        if (!tool_parse_number("--keep", text, 0, INT64_MAX, &offset)) {
+            return false;
+        }
+        map_put(kept, (uint64_t)offset + 1, (void *)(uintptr_t)text);
+    }
+    return true;
+}
+
 static int print_records(struct salvage *salvage, struct io_store *store)
 {
-    int64_t first_offset =
-        archive_list_count(salvage->tier) > 0 ? salvage->tier->start_offset : salvage->start_offset;
-    if (first_offset > salvage->from_offset && !salvage->is_incomplete) {
-        tool_fail("this copy begins at offset %lld; earlier records were deleted",
-                  (long long)first_offset);
-    }
+    const char *unused;
+    size_t position = 0;
     salvage_print_archive(salvage, store);
     salvage_print_segments(salvage);
+    while ((unused = map_next(&salvage->kept, &position)) != NULL) {
+        salvage_doubt(salvage, "--keep %s: no records that were left out begin there", unused);
+    }
     return salvage->is_incomplete ? TOOL_FAILED : TOOL_DONE;
 }
 
@@ -46,7 +60,10 @@ static int run_salvage(const struct tool_options *options)
         .directory = directory,
         .from_offset =
             named_offset != NULL ? strtoll(named_offset + strlen(OFFSET_IN_NAME), NULL, 10) : -1};
-    if (!tool_take_number(options, "--from", 0, INT64_MAX, &salvage.from_offset)) {
+    map_init(&salvage.kept);
+    if (!tool_take_number(options, "--from", 0, INT64_MAX, &salvage.from_offset) ||
+        !take_kept(options, &salvage.kept)) {
+        salvage_free(&salvage);
         return TOOL_USAGE;
     }
     const char *url = tool_take_option(options, "--archive");
@@ -72,12 +89,14 @@ const struct tool_command command_salvage = {
     .details =
         "A broker keeps a replica as groups/ID.diverged-N-at-OFFSET when it has committed\n"
         "records that its partition has lost.  The command prints those from OFFSET on, one\n"
-        "JSON object a line, without deleted records and without aborted and open\n"
-        "transactions.  A transaction that was committed from OFFSET on comes whole.\n"
-        "The command names the offsets that it cannot read, and then exits with 1.\n"
+        "JSON object a line, without deleted records and aborted transactions.\n"
+        "A transaction that was committed from OFFSET on comes whole.\n"
+        "The command names the offsets that it cannot read or judge, and then exits with 1.\n"
         "It needs no broker.",
     .options = TOOL_OPTIONS(
         {"--from", 0, "OFFSET", "begin here (default: the offset in the name)"},
+        {"--keep", 0, "OFFSET",
+         "print records that a message has named as left out; may be repeated"},
         {"--archive", 0, "URL", "the brokers' archive_url, for the records of a tiered topic"},
         ARCHIVE_OPTIONS),
     .examples = TOOL_EXAMPLES("flotilla salvage /var/lib/flotilla/groups/1001.diverged-1-at-4711"),

@@ -3,7 +3,8 @@
  * salvage.h -- prints the records of one replica without a broker, whatever is left of its files.
  *
  * The segments alone do not say where the log begins and ends.  So the other files are read first,
- * and every offset between these bounds is either printed or named as missing.
+ * and every offset between these bounds is either printed or named in a message.  Records that may
+ * be aborted or deleted are printed only if the operator gives their first offset to --keep.
  *
  * Locality: main thread; blocks.
  */
@@ -12,27 +13,54 @@
 
 #include "archive/key.h"
 #include "archive/list.h"
+#include "base/map.h"
+#include "cli/tool/tool.h"
 #include "io/store.h"
 #include "log/control_log.h"
+#include "log/wal/wal_format.h"
 
 struct salvage {
-    const char *directory;  /* absolute */
-    int64_t from_offset;    /* the operator wants the records from here on */
+    const char *directory; /* absolute */
+    int64_t from_offset;   /* the operator wants the records from here on */
+    struct map kept;       /* has a value for each offset + 1 that was given to --keep */
+
     int64_t start_offset;   /* below it the segments hold only deleted or archived records */
     int64_t end_offset;     /* the log had reached at least this offset */
     int64_t *segment_bases; /* of the segment files, ascending */
     size_t segment_count;
     size_t segment_capacity;
+    struct wal_extent *extents; /* the log's bytes in the write-ahead stream; own their data */
+    size_t extent_count;
+    size_t extent_capacity;
     struct control_log_state control;
-    struct archive_list *tier; /* NULL: the partition was never tiered */
+    struct archive_list *tier; /* NULL: the partition was never tiered, or is_snapshot_lost */
+    bool is_snapshot_lost;
+    bool is_control_log_lost; /* wholly or from some place on */
     struct archive_folder folder;
-    bool is_incomplete; /* a message has said what may be missing */
+    bool is_incomplete; /* salvage_doubt() was called */
 };
 
-/* Names the partition, and fills all fields after from_offset.  Returns false after a message when
+/* Says what may be missing or wrong in the output, which makes the exit status 1. */
+#define salvage_doubt(salvage, ...) ((salvage)->is_incomplete = true, (void)tool_fail(__VA_ARGS__))
+
+/* Returns true once for an offset that was given to --keep. */
+static inline bool salvage_take_kept(struct salvage *salvage, int64_t offset)
+{
+    return map_take(&salvage->kept, (uint64_t)offset + 1) != NULL;
+}
+
+/* Names the partition, and fills the second part of the struct.  Returns false after a message when
  * the directory is not that of a replica. */
 bool salvage_read_replica(struct salvage *salvage);
 void salvage_free(struct salvage *salvage);
+
+/* Reads what the data directory knows of groups/<id>: fills extents, and returns the commit index.
+ * A directory that was moved aside gets neither, because they belong to its successor. */
+uint64_t salvage_read_data_directory(struct salvage *salvage);
+/* Maps a segment, or for WAL_CONTROL_LOG the control log, as the broker's next start would find it:
+ * with the extents in their places.  The bytes stay until the process ends.  Returns NULL after a
+ * message. */
+const uint8_t *salvage_map_file(struct salvage *salvage, uint64_t segment_base, size_t *length);
 
 /* Prints the archived records, and raises start_offset behind them.  Without a store it only says
  * which records the segments lack. */

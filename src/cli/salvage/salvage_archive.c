@@ -5,11 +5,13 @@
  */
 #include "cli/salvage/salvage.h"
 
-#include "cli/tool/output.h"
-#include "cli/tool/tool.h"
+#include "base/array.h"
+#include "cli/client/archive_options.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
+
+/* ---- One object ---- */
 
 /* Orders the aborted transactions of an object.  The transactions of one producer do not overlap,
  * so a batch compares as equal to the transaction that it belongs to. */
@@ -53,63 +55,164 @@ static void print_object(struct salvage *salvage, const struct archive_object *o
     archive_trailer_free(&trailer);
 }
 
+/* ---- Finding objects ---- */
+
+struct objects {
+    struct archive_object *items; /* by ascending first offset */
+    size_t count;
+    size_t capacity;
+};
+
+static void add_object(struct objects *objects, const struct archive_object *object)
+{
+    array_reserve(objects->items, objects->capacity, objects->count + 1);
+    objects->items[objects->count++] = *object;
+}
+
+/* A key does not tell the trailer, so all bytes count as batches until the download. */
+static bool add_listed(const struct io_store_entry *entry, void *context)
+{
+    struct archive_folder folder;
+    struct archive_object object;
+    if (archive_key_parse(entry->key, &folder, &object) && entry->size_bytes > 0 &&
+        entry->size_bytes <= ARCHIVE_BATCH_BYTES_MAX + ARCHIVE_TRAILER_BYTES_MAX) {
+        object.batch_bytes = (uint32_t)entry->size_bytes;
+        add_object(context, &object);
+    }
+    return true;
+}
+
+/* A folder may hold several uploads of an offset.  The latest leader's upload comes first. */
+static int compare_objects(const void *left, const void *right)
+{
+    const struct archive_object *a = left;
+    const struct archive_object *b = right;
+    if (a->first_offset != b->first_offset) {
+        return a->first_offset < b->first_offset ? -1 : 1;
+    }
+    return a->term > b->term ? -1 : a->term < b->term;
+}
+
+/* Without all notes, the list of objects is not known, and the folder stands in for it. */
+static bool knows_list(const struct salvage *salvage)
+{
+    return !salvage->is_snapshot_lost && !salvage->is_control_log_lost;
+}
+
+static struct objects find_objects(struct salvage *salvage, struct io_store *store)
+{
+    struct objects objects = {0};
+    char prefix[ARCHIVE_KEY_BYTES];
+    if (knows_list(salvage)) {
+        for (size_t i = 0; i < archive_list_count(salvage->tier); i++) {
+            add_object(&objects, &salvage->tier->entries[i].object);
+        }
+    } else if (archive_visit_folder(store, archive_folder_prefix(prefix, &salvage->folder),
+                                    add_listed, &objects) &&
+               objects.count > 0) {
+        qsort(objects.items, objects.count, sizeof *objects.items, compare_objects);
+    }
+    return objects;
+}
+
+/* ---- Printing ---- */
+
+/* Fills in what the key of a listed object does not say. */
+static void describe(struct archive_object *object, const struct buf *body)
+{
+    struct wire_cursor cursor;
+    struct wire_batch batch;
+    size_t end_bytes = MIN(body->length_bytes, 2 * sizeof(uint32_t));
+    wire_cursor_init(&cursor, body->data + body->length_bytes - end_bytes, end_bytes, NULL);
+    uint32_t trailer_bytes = wire_read_uint32(&cursor);
+    object->trailer_bytes = (uint32_t)MIN(trailer_bytes, body->length_bytes);
+    object->trailer_crc = wire_read_uint32(&cursor);
+    object->batch_bytes = (uint32_t)body->length_bytes - object->trailer_bytes;
+    object->max_timestamp_ms = -1;
+    for (size_t at = 0; wire_batch_read(&batch, body->data + at, object->batch_bytes - at) &&
+                        batch.total_bytes <= object->batch_bytes - at;
+         at += batch.total_bytes) {
+        if (batch.record_count > 0) {
+            object->max_timestamp_ms = MAX(object->max_timestamp_ms, batch.max_timestamp);
+        }
+    }
+}
+
 /* Returns NULL when request->body is the whole object, or else the reason. */
 static const char *download(struct io_store *store, struct io_store_request *request,
-                            const struct archive_object *object)
+                            struct archive_object *object)
 {
     if (io_store_run(store, request) != IO_STORE_OK) {
         return request->result == IO_STORE_MISSING ? "the object is missing" : request->error;
     }
+    if (object->trailer_bytes == 0) {
+        describe(object, request->body);
+    }
     return archive_object_check(object, request->body->data, request->body->length_bytes);
 }
 
-/* Returns the offset from which the segments must go on. */
-static int64_t print_objects(struct salvage *salvage, struct io_store *store, int64_t offset)
+static void report_missing(struct salvage *salvage, int64_t first_offset, int64_t end_offset)
 {
-    const struct archive_entry *entry;
-    bool prefers_segments = false;
-    while (!prefers_segments && (entry = archive_list_find(salvage->tier, offset)) != NULL) {
-        const struct archive_object *object = &entry->object;
+    if (first_offset < end_offset) {
+        salvage_doubt(salvage, "the offsets %lld to %lld are damaged or missing in the archive",
+                      (long long)first_offset, (long long)end_offset - 1);
+    }
+}
+
+/* Returns the offset from which the segments must go on. */
+static int64_t print_objects(struct salvage *salvage, struct io_store *store,
+                             const struct objects *objects)
+{
+    int64_t local_start = salvage->segment_count > 0
+                              ? MAX(salvage->start_offset, salvage->segment_bases[0])
+                              : INT64_MAX;
+    int64_t offset = salvage->tier != NULL ? salvage->tier->start_offset
+                                           : MIN(objects->items[0].first_offset, local_start);
+    offset = MAX(offset, salvage->from_offset);
+    for (size_t i = 0; i < objects->count; i++) {
+        struct archive_object *object = &objects->items[i];
+        if (object->end_offset <= offset) {
+            continue;
+        }
+        if (object->first_offset > MAX(offset, local_start)) {
+            break; /* an object is unreadable, and the segments have its last records */
+        }
         struct io_store_request request = {.operation = IO_STORE_GET,
                                            .length_bytes = archive_object_bytes(object)};
         archive_key(request.key, &salvage->folder, object);
         const char *fault = download(store, &request, object);
-        int64_t end_offset = object->end_offset;
-        if (fault == NULL) {
+        if (fault != NULL) {
+            tool_fail("cannot read %s: %s", request.key, fault);
+        } else {
+            report_missing(salvage, offset, object->first_offset);
             print_object(salvage, object, request.body->data, offset);
-        } else if (end_offset > salvage->start_offset) {
-            prefers_segments = true;
-            end_offset = MAX(offset, salvage->start_offset);
-        }
-        if (fault != NULL && offset < end_offset) {
-            salvage->is_incomplete = true;
-            tool_fail("the offsets %lld to %lld are missing: cannot read %s: %s", (long long)offset,
-                      (long long)end_offset - 1, request.key, fault);
+            offset = object->end_offset;
         }
         buf_release(request.body);
-        offset = end_offset;
     }
+    report_missing(salvage, offset, salvage->start_offset);
     return offset;
 }
 
 void salvage_print_archive(struct salvage *salvage, struct io_store *store)
 {
-    if (archive_list_count(salvage->tier) == 0) {
-        return;
+    if (salvage->is_snapshot_lost && salvage->from_offset < salvage->start_offset) {
+        salvage_doubt(salvage,
+                      "the file snapshot is damaged, missing or too old, so it is unknown which "
+                      "offsets below %lld were deleted; --archive prints all that the archive has",
+                      (long long)salvage->start_offset);
     }
-    int64_t offset = MAX(salvage->from_offset, salvage->tier->start_offset);
-    if (offset >= archive_list_end(salvage->tier)) {
-        return;
-    }
-    if (store != NULL && salvage->folder.group_id != 0) {
-        int64_t end_offset = print_objects(salvage, store, offset);
+    if (store != NULL) {
+        struct objects objects = find_objects(salvage, store);
+        int64_t end_offset = objects.count > 0 ? print_objects(salvage, store, &objects) : 0;
         salvage->start_offset = MAX(salvage->start_offset, end_offset);
-    } else if (offset < salvage->start_offset) {
-        salvage->is_incomplete = true;
-        tool_fail("the offsets %lld to %lld are only in the archive: %s", (long long)offset,
-                  (long long)salvage->start_offset - 1,
-                  store == NULL
-                      ? "give its archive_url to --archive"
-                      : "the file group, which names their folder, is damaged or missing");
+        memory_free(objects.items);
+    } else if (archive_list_count(salvage->tier) > 0 &&
+               MAX(salvage->from_offset, salvage->tier->start_offset) < salvage->start_offset) {
+        salvage_doubt(
+            salvage,
+            "the offsets %lld to %lld are only in the archive: give its archive_url to --archive",
+            (long long)MAX(salvage->from_offset, salvage->tier->start_offset),
+            (long long)salvage->start_offset - 1);
     }
 }

@@ -8,12 +8,9 @@
 #include "base/array.h"
 #include "base/path.h"
 #include "cli/tool/output.h"
-#include "cli/tool/tool.h"
 #include "log/segment.h"
-#include "replica/commit_checkpoint_file.h"
 #include "replica/group_directory.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,14 +22,6 @@
 #define TIER_MARK (-1)
 #define SEGMENT_NAME_DIGITS 20
 #define DESCRIPTION_HEAD_BYTES 9 /* version and group id; see partition_spec_encode() */
-
-static int read_file(const struct salvage *salvage, const char *name, size_t bytes_max,
-                     struct buf **content)
-{
-    char path[PATH_BYTES_MAX];
-    return path_join(path, salvage->directory, name) ? io_path_read(path, bytes_max, content)
-                                                     : -ENAMETOOLONG;
-}
 
 static bool note_segment(const char *name, void *context)
 {
@@ -69,68 +58,48 @@ static bool list_segments(struct salvage *salvage)
                        tool_shown(salvage->directory));
 }
 
-/* The brokers cannot tell the partition, because they may have given its group id to another. */
+/* The brokers cannot tell the partition, because they may have given its group id to another.  Most
+ * damage leaves the fields usable, and wrong ids can only make objects seem missing. */
 static void read_group(struct salvage *salvage)
 {
-    struct replica_group_record record;
+    char path[PATH_BYTES_MAX];
+    struct replica_group_record record = {0};
     struct buf *content = NULL;
-    if (read_file(salvage, "group", REPLICA_RECORD_BYTES_MAX, &content) == 0 &&
-        replica_record_decode(&record, content)) {
-        struct wire_cursor cursor;
-        wire_cursor_init(&cursor, record.description, record.description_length, NULL);
-        (void)wire_read_raw(&cursor, DESCRIPTION_HEAD_BYTES);
-        uint16_t length = wire_read_uint16(&cursor);
-        const char *topic = (const char *)wire_read_raw(&cursor, length);
-        salvage->folder = (struct archive_folder){record.cluster_id, ARCHIVE_AREA_TIERED,
-                                                  wire_read_uuid(&cursor), record.raft_group_id};
-        uint32_t partition = wire_read_uint32(&cursor);
-        if (cursor.error == NULL) {
-            tool_fail("this is a replica of topic %.*s, partition %u", length, topic, partition);
-        }
+    if (!path_join(path, salvage->directory, "group") ||
+        io_path_read(path, REPLICA_RECORD_BYTES_MAX, &content) != 0 ||
+        !replica_record_decode(&record, content)) {
+        tool_fail("warning: the file group, which names the partition, is damaged or missing");
     }
     buf_release(content);
+    struct wire_cursor cursor;
+    wire_cursor_init(&cursor, record.description, record.description_length, NULL);
+    (void)wire_read_raw(&cursor, DESCRIPTION_HEAD_BYTES);
+    uint16_t length = wire_read_uint16(&cursor);
+    const char *topic = (const char *)wire_read_raw(&cursor, length);
+    salvage->folder = (struct archive_folder){record.cluster_id, ARCHIVE_AREA_TIERED,
+                                              wire_read_uuid(&cursor), record.raft_group_id};
+    uint32_t partition = wire_read_uint32(&cursor);
+    if (cursor.error == NULL) {
+        snprintf(path, sizeof path, "%.*s", length, topic);
+        tool_fail("this is a replica of topic %s, partition %u", tool_shown(path), partition);
+    }
 }
 
-/* After damage, the records before it still give a lower bound of the start. */
-static void read_control_log(struct salvage *salvage)
+/* Returns false after a message.  The records before the damage still give a lower bound of the
+ * start, but not the terms of later batches. */
+static bool read_control_log(struct salvage *salvage)
 {
     struct control_log_state *control = &salvage->control;
-    struct buf *content = NULL;
+    size_t length = 0;
+    const uint8_t *data = salvage_map_file(salvage, WAL_CONTROL_LOG, &length);
     log_history_init(&control->history);
-    int result = read_file(salvage, CONTROL_LOG_NAME, CONTROL_LOG_BYTES_MAX, &content);
-    if (result != 0 || control_log_replay(content->data, content->length_bytes, control) != 0) {
-        salvage->is_incomplete = true;
-        tool_fail("cannot read the file " CONTROL_LOG_NAME ": %s; the output may have deleted "
-                  "records, and may lack the first or last ones",
-                  result != 0 ? strerror(-result) : control->problem);
+    if (data != NULL && control_log_replay(data, length, control) == 0) {
+        return true;
     }
-    buf_release(content);
-    salvage->start_offset = (int64_t)log_history_moved_start(&control->history, 0, UINT64_MAX);
-    salvage->end_offset = (int64_t)control->checkpoint.offset;
-}
-
-/* Returns the commit index that the data directory has for groups/<id>, or 0.  After a crash it is
- * newer than the control log's checkpoint.  A directory that was moved aside has none, because the
- * entry is that of its successor. */
-static uint64_t read_commit_index(const char *directory)
-{
-    char data_directory[PATH_BYTES_MAX];
-    struct buf *content = NULL;
-    char *end = NULL;
-    uint64_t raft_group_id = strtoull(strrchr(directory, '/') + 1, &end, 10);
-    if (*end != '\0' || !path_join(data_directory, directory, "../..") ||
-        commit_checkpoint_read(data_directory, &content) != 0) {
-        return 0;
-    }
-    uint64_t commit_index = 0;
-    for (uint64_t at = COMMIT_CHECKPOINT_PAGE_BYTES; at < content->length_bytes;
-         at += COMMIT_CHECKPOINT_ENTRY_BYTES) {
-        struct commit_checkpoint_entry entry = commit_checkpoint_entry_at(content, at);
-        commit_index =
-            entry.raft_group_id == raft_group_id ? entry.durable.commit_index : commit_index;
-    }
-    buf_release(content);
-    return commit_index;
+    control->was_truncated = false;
+    salvage_doubt(salvage, "the file " CONTROL_LOG_NAME " is damaged or missing, so the output may "
+                           "have deleted records, and may lack the first or last ones");
+    return false;
 }
 
 static bool take_mark(struct wire_cursor *cursor, int16_t mark)
@@ -159,60 +128,96 @@ static uint64_t read_snapshot(struct salvage *salvage)
     return cursor.error == NULL ? index : 0;
 }
 
-/* Builds the list as the broker does: from the snapshot, and the control entries after it. */
-static void read_tier(struct salvage *salvage)
+/* Applies the control entries as the broker does, up to the index that is known to be committed.
+ * Returns the start that the later ones ask for. */
+static int64_t apply_controls(struct salvage *salvage, uint64_t snapshot_index,
+                              uint64_t commit_index)
 {
     const struct log_history *history = &salvage->control.history;
-    uint64_t snapshot_index = read_snapshot(salvage);
-    if (snapshot_index + 1 < history->first_index) {
-        archive_list_free(salvage->tier);
-        salvage->tier = NULL;
-        if (salvage->from_offset < salvage->start_offset) {
-            salvage->is_incomplete = true;
-            tool_fail("the file snapshot is damaged, missing or too old, so it is unknown whether "
-                      "the offsets below %lld were deleted or are in the archive",
-                      (long long)salvage->start_offset);
-        }
-        return;
-    }
+    int64_t requested_start = 0;
+    salvage->start_offset = (int64_t)log_history_moved_start(history, 0, commit_index);
     for (size_t i = 0; i < history->control_count; i++) {
         const struct log_control *entry = &history->controls[i];
-        struct archive_note note;
+        struct archive_note note = {0};
         uint64_t start_offset = 0;
+        bool is_note = entry->kind == LOG_ENTRY_NOTE &&
+                       archive_note_decode(&note, entry->payload, entry->payload_length);
+        if (entry->kind == LOG_ENTRY_START_MOVE) {
+            (void)log_start_move_decode(entry->payload, entry->payload_length, &start_offset);
+        }
         if (entry->index <= snapshot_index) {
             continue;
         }
-        if (entry->kind == LOG_ENTRY_NOTE &&
-            archive_note_decode(&note, entry->payload, entry->payload_length)) {
+        bool deletes = start_offset > 0 ||
+                       (note.kind == ARCHIVE_NOTE_RESET && archive_list_count(salvage->tier) > 0);
+        if (deletes && entry->index > commit_index) {
+            requested_start = MAX(requested_start, MAX((int64_t)start_offset, note.start_offset));
+        } else if (is_note && !salvage->is_snapshot_lost) {
             archive_list_apply(&salvage->tier, &note);
-        } else if (entry->kind == LOG_ENTRY_START_MOVE &&
-                   log_start_move_decode(entry->payload, entry->payload_length, &start_offset)) {
+        } else {
             archive_list_move_start(salvage->tier, (int64_t)start_offset);
         }
+    }
+    return requested_start;
+}
+
+/* Leaves out what a deletion of unknown outcome would remove, and says where the output begins. */
+static void settle_start(struct salvage *salvage, int64_t requested_start)
+{
+    int64_t first_offset =
+        archive_list_count(salvage->tier) > 0 ? salvage->tier->start_offset : salvage->start_offset;
+    if (first_offset > salvage->from_offset && !salvage->is_snapshot_lost) {
+        tool_fail("this copy begins at offset %lld; earlier records were deleted",
+                  (long long)first_offset);
+    }
+    first_offset = MAX(first_offset, salvage->from_offset);
+    if (first_offset < requested_start && !salvage_take_kept(salvage, first_offset)) {
+        salvage_doubt(salvage,
+                      "left out the offsets %lld to %lld, because this copy does not know whether "
+                      "their deletion took effect; --keep %lld prints them",
+                      (long long)first_offset, (long long)requested_start - 1,
+                      (long long)first_offset);
+        salvage->start_offset = MAX(salvage->start_offset, requested_start);
+        archive_list_move_start(salvage->tier, requested_start);
     }
 }
 
 bool salvage_read_replica(struct salvage *salvage)
 {
-    /* This comes first, because a running broker writes it after the files that it describes. */
-    uint64_t commit_index = read_commit_index(salvage->directory);
+    const struct log_history *history = &salvage->control.history;
+    uint64_t commit_index = salvage_read_data_directory(salvage);
     if (!list_segments(salvage)) {
         return false;
     }
     read_group(salvage);
-    read_control_log(salvage);
-    if (salvage->is_incomplete) {
-        return true; /* without all control entries, indexes give no offsets, and notes lack */
+    if (salvage->from_offset < 0) {
+        return true; /* the command only names the partition */
     }
-    uint64_t committed_end = log_history_offset_after(&salvage->control.history, commit_index);
-    salvage->end_offset = MAX(salvage->end_offset, (int64_t)committed_end);
-    read_tier(salvage);
+    salvage->is_control_log_lost = !read_control_log(salvage);
+    if (!salvage
+             ->is_control_log_lost) { /* an index gives an offset only with all control entries */
+        salvage->end_offset = (int64_t)MAX(salvage->control.checkpoint.offset,
+                                           log_history_offset_after(history, commit_index));
+    }
+    uint64_t snapshot_index = read_snapshot(salvage);
+    salvage->is_snapshot_lost = snapshot_index + 1 < history->first_index;
+    if (salvage->is_snapshot_lost) {
+        archive_list_free(salvage->tier);
+        salvage->tier = NULL;
+    }
+    settle_start(salvage,
+                 apply_controls(salvage, snapshot_index, MAX(commit_index, snapshot_index)));
     return true;
 }
 
 void salvage_free(struct salvage *salvage)
 {
+    for (size_t i = 0; i < salvage->extent_count; i++) {
+        memory_free((void *)(uintptr_t)salvage->extents[i].data);
+    }
+    memory_free(salvage->extents);
+    memory_free(salvage->segment_bases);
     control_log_state_free(&salvage->control);
     archive_list_free(salvage->tier);
-    memory_free(salvage->segment_bases);
+    map_free(&salvage->kept);
 }

@@ -6,52 +6,104 @@
 #include "cli/salvage/salvage.h"
 
 #include "base/array.h"
-#include "base/map.h"
 #include "base/text.h"
 #include "cli/client/records.h"
 #include "cli/tool/message_json.h"
 #include "cli/tool/output.h"
-#include "cli/tool/tool.h"
-#include "log/segment.h"
 #include "wire/marker.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/mman.h>
 #include <sys/param.h>
-#include <sys/stat.h>
-#include <unistd.h>
+
+#define UNDECIDED (-1)
+#define ABORTED (-2)
+
+/* The batches of one producer up to its next marker, or up to a gap, which may hide a marker. */
+struct transaction {
+    int64_t producer_id;
+    int64_t first_offset;
+    int64_t last_offset;
+    int64_t commit_offset; /* of its marker, or UNDECIDED or ABORTED */
+    bool is_kept;
+};
 
 struct salvaged_batch {
-    struct wire_batch head; /* its data is mapped until the process ends */
-    /* The offset from which a consumer with read_committed sees the batch: its last one, or that of
-     * the marker that commits it.  -1: it is aborted or open. */
-    int64_t visible_offset;
+    struct wire_batch head;
+    size_t transaction; /* its place in the scan + 1; 0: none */
 };
 
 struct scan {
     struct salvage *salvage;
     int64_t next_offset; /* behind the last whole batch */
     int64_t begun_end;   /* behind the last batch that has at least a fitting header */
+    int64_t next_base;   /* of the next segment file */
     struct salvaged_batch *batches;
     size_t count;
     size_t capacity;
+    struct transaction *transactions;
+    size_t transaction_count;
+    size_t transaction_capacity;
+    struct map open; /* by producer id + 1: the place of its transaction + 1 */
 };
+
+/* ---- Transactions ---- */
+
+static size_t note_transactional(struct scan *scan, const struct wire_batch *head)
+{
+    uint64_t key = (uint64_t)head->producer_id + 1;
+    size_t number = (uintptr_t)map_take(&scan->open, key);
+    struct wire_marker marker;
+    if (wire_marker_read(&marker, head)) {
+        if (number > 0) {
+            scan->transactions[number - 1].commit_offset =
+                marker.is_commit ? head->base_offset : ABORTED;
+        }
+        return 0;
+    }
+    if (number == 0) {
+        array_reserve(scan->transactions, scan->transaction_capacity, scan->transaction_count + 1);
+        scan->transactions[scan->transaction_count++] = (struct transaction){
+            .producer_id = head->producer_id,
+            .first_offset = MAX(head->base_offset, scan->salvage->start_offset),
+            .commit_offset = UNDECIDED};
+        number = scan->transaction_count;
+    }
+    scan->transactions[number - 1].last_offset = head->base_offset + head->last_offset_delta;
+    map_put(&scan->open, key, (void *)(uintptr_t)number);
+    return number;
+}
+
+static void report_undecided(struct scan *scan)
+{
+    for (size_t i = 0; i < scan->transaction_count; i++) {
+        struct transaction *transaction = &scan->transactions[i];
+        if (transaction->commit_offset != UNDECIDED ||
+            transaction->last_offset < scan->salvage->from_offset) {
+            continue;
+        }
+        transaction->is_kept = salvage_take_kept(scan->salvage, transaction->first_offset);
+        if (!transaction->is_kept) {
+            salvage_doubt(
+                scan->salvage,
+                "left out the transaction of producer %lld at the offsets %lld to %lld, "
+                "whose end this copy does not know; if it was committed, give --keep %lld",
+                (long long)transaction->producer_id, (long long)transaction->first_offset,
+                (long long)transaction->last_offset, (long long)transaction->first_offset);
+        }
+    }
+}
 
 /* ---- Reading ---- */
 
-/* A gap below from_offset counts too, because it may hide a part or the abort of a transaction. */
+/* A gap below from_offset counts too, because it may hide a part of a transaction. */
 static void skip_to(struct scan *scan, int64_t offset)
 {
     int64_t first_offset = MAX(scan->next_offset, scan->salvage->start_offset);
     if (first_offset < offset) {
-        scan->salvage->is_incomplete = true;
-        tool_fail(
-            "the offsets %lld to %lld are damaged or missing; check any transaction around them",
-            (long long)first_offset, (long long)offset - 1);
+        salvage_doubt(scan->salvage, "the offsets %lld to %lld are damaged or missing",
+                      (long long)first_offset, (long long)offset - 1);
+        map_free(&scan->open);
+        map_init(&scan->open);
     }
     scan->next_offset = MAX(scan->next_offset, offset);
 }
@@ -78,15 +130,24 @@ static bool read_head(const struct scan *scan, struct wire_batch *head, const ui
 }
 
 /* No checksum covers the base offset.  So a batch may leave offsets out only behind damage, and
- * only if the next batch does not claim them. */
+ * only if neither the next batch nor the next file claims them. */
 static bool may_jump(const struct scan *scan, const struct wire_batch *head, const uint8_t *end,
                      bool is_behind_damage)
 {
     const uint8_t *behind = head->data + head->total_bytes;
     struct wire_batch next;
-    return is_behind_damage &&
+    return is_behind_damage && end_offset_of(head) <= scan->next_base &&
            !(read_head(scan, &next, behind, (size_t)(end - behind)) &&
              next.base_offset <= head->base_offset && wire_batch_crc_matches(&next));
+}
+
+static void note_batch(struct scan *scan, const struct wire_batch *head)
+{
+    size_t transaction = wire_batch_is_transactional(head) ? note_transactional(scan, head) : 0;
+    if (transaction > 0 || end_offset_of(head) > scan->salvage->from_offset) {
+        array_reserve(scan->batches, scan->capacity, scan->count + 1);
+        scan->batches[scan->count++] = (struct salvaged_batch){*head, transaction};
+    }
 }
 
 /* Notes the batches of a segment.  Behind damage it looks for the next whole batch. */
@@ -110,68 +171,29 @@ static void read_batches(struct scan *scan, const uint8_t *data, size_t length)
         is_behind_damage = false;
         at += head.total_bytes;
         scan->next_offset = scan->begun_end = end_offset_of(&head);
-        if (scan->next_offset > scan->salvage->start_offset &&
-            (scan->next_offset > scan->salvage->from_offset ||
-             wire_batch_is_transactional(&head))) {
-            array_reserve(scan->batches, scan->capacity, scan->count + 1);
-            scan->batches[scan->count++] = (struct salvaged_batch){.head = head};
+        if (scan->next_offset > scan->salvage->start_offset) {
+            note_batch(scan, &head);
         }
     }
 }
 
-/* The offsets of a file that cannot be read are reported as the next gap. */
-static void read_segment(struct scan *scan, int64_t base_offset)
+static void read_segments(struct scan *scan)
 {
-    struct stat status;
-    skip_to(scan, base_offset);
-    scan->begun_end = scan->next_offset;
-    char *path =
-        log_segment_path(scan->salvage->directory, (uint64_t)base_offset, LOG_SEGMENT_SUFFIX);
-    int descriptor = open(path, O_RDONLY | O_CLOEXEC);
-    bool is_open = descriptor >= 0 && fstat(descriptor, &status) == 0;
-    size_t length = is_open ? (size_t)status.st_size : 0;
-    const uint8_t *data =
-        length > 0 ? mmap(NULL, length, PROT_READ, MAP_PRIVATE, descriptor, 0) : NULL;
-    if (!is_open || data == MAP_FAILED) {
-        scan->salvage->is_incomplete = true;
-        tool_fail("cannot read %s: %s", tool_shown(path), strerror(errno));
-    } else {
-        read_batches(scan, data, length);
-    }
-    if (descriptor >= 0) {
-        close(descriptor);
-    }
-    memory_free(path);
-}
-
-/* A transactional batch is visible when the next marker of its producer commits, so this walks
- * backwards.  Returns the number of records that have no marker. */
-static long long find_visible(struct scan *scan)
-{
-    struct map next_markers; /* by producer id + 1: the batch, which is visible if it commits */
-    long long undecided = 0;
-    map_init(&next_markers);
-    for (size_t i = scan->count; i-- > 0;) {
-        struct salvaged_batch *batch = &scan->batches[i];
-        uint64_t key = (uint64_t)batch->head.producer_id + 1;
-        struct wire_marker marker;
-        if (!wire_batch_is_transactional(&batch->head)) {
-            batch->visible_offset = batch->head.base_offset + batch->head.last_offset_delta;
-        } else if (wire_marker_read(&marker, &batch->head)) {
-            batch->visible_offset = marker.is_commit ? batch->head.base_offset : -1;
-            (void)map_take(&next_markers, key);
-            map_put(&next_markers, key, batch);
-        } else {
-            const struct salvaged_batch *next_marker = map_get(&next_markers, key);
-            batch->visible_offset = next_marker != NULL ? next_marker->visible_offset : -1;
-            undecided +=
-                next_marker == NULL && batch->head.base_offset >= scan->salvage->from_offset
-                    ? batch->head.record_count
-                    : 0;
+    struct salvage *salvage = scan->salvage;
+    for (size_t i = 0; i < salvage->segment_count; i++) {
+        scan->next_base =
+            i + 1 < salvage->segment_count ? salvage->segment_bases[i + 1] : INT64_MAX;
+        if (scan->next_base <= salvage->start_offset) {
+            continue; /* a running broker may remove the file at any time */
         }
+        skip_to(scan, salvage->segment_bases[i]);
+        scan->begun_end = scan->next_offset;
+        size_t length = 0;
+        const uint8_t *data =
+            salvage_map_file(salvage, (uint64_t)salvage->segment_bases[i], &length);
+        read_batches(scan, data, data != NULL ? length : 0);
     }
-    map_free(&next_markers);
-    return undecided;
+    skip_to(scan, MAX(scan->begun_end, salvage->end_offset));
 }
 
 /* ---- Printing ---- */
@@ -193,28 +215,27 @@ void salvage_print_batch(struct salvage *salvage, const struct wire_batch *head,
         }
     }
     if (records.error != NULL) {
-        salvage->is_incomplete = true;
-        tool_fail("the batch at offset %lld is unreadable: %s", (long long)head->base_offset,
-                  records.error);
+        salvage_doubt(salvage, "the batch at offset %lld is unreadable: %s",
+                      (long long)head->base_offset, records.error);
     }
     records_close(&records);
 }
 
 /* A transaction comes whole if its commit is lost, because the partition has probably aborted the
  * records that it still has. */
-static void print_visible(struct scan *scan)
+static void print_visible(const struct scan *scan)
 {
     struct salvage *salvage = scan->salvage;
-    long long undecided = find_visible(scan);
     long long earlier = 0;
     for (size_t i = 0; i < scan->count; i++) {
         const struct wire_batch *head = &scan->batches[i].head;
-        bool is_earlier =
-            wire_batch_is_transactional(head) && head->base_offset < salvage->from_offset;
-        if (scan->batches[i].visible_offset >= salvage->from_offset) {
-            salvage_print_batch(salvage, head,
-                                MAX(salvage->start_offset, is_earlier ? 0 : salvage->from_offset));
-            earlier += is_earlier ? head->record_count : 0;
+        size_t number = scan->batches[i].transaction;
+        if (number == 0) {
+            salvage_print_batch(salvage, head, MAX(salvage->start_offset, salvage->from_offset));
+        } else if (scan->transactions[number - 1].is_kept ||
+                   scan->transactions[number - 1].commit_offset >= salvage->from_offset) {
+            salvage_print_batch(salvage, head, salvage->start_offset);
+            earlier += head->base_offset < salvage->from_offset ? head->record_count : 0;
         }
     }
     if (earlier > 0) {
@@ -222,19 +243,16 @@ static void print_visible(struct scan *scan)
                   "committed after it; leave them out if the partition shows them",
                   earlier, text_plural(earlier), (long long)salvage->from_offset);
     }
-    if (undecided > 0) {
-        tool_fail("warning: left out %lld record%s of transactions that were open in this copy",
-                  undecided, text_plural(undecided));
-    }
 }
 
 void salvage_print_segments(struct salvage *salvage)
 {
     struct scan scan = {.salvage = salvage};
-    for (size_t i = 0; i < salvage->segment_count; i++) {
-        read_segment(&scan, salvage->segment_bases[i]);
-    }
-    skip_to(&scan, MAX(scan.begun_end, salvage->end_offset));
+    map_init(&scan.open);
+    read_segments(&scan);
+    report_undecided(&scan);
     print_visible(&scan);
+    map_free(&scan.open);
+    memory_free(scan.transactions);
     memory_free(scan.batches);
 }

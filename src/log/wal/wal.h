@@ -52,6 +52,12 @@ struct wal_only_copies {
 int log_wal_replay(const char *directory, const char *logs_folder,
                    const struct wal_only_copies *only_copies, char *error, size_t error_size);
 
+/* Shows each extent that log_wal_replay() would write, and changes no file.  Its data is borrowed
+ * for the call.  Fails as log_wal_replay() does for a damaged stream.  May block. */
+int log_wal_peek(const char *directory,
+                 void (*peek)(const struct wal_extent *extent, void *context), void *context,
+                 char *error, size_t error_size);
+
 /* Replays like log_wal_replay(), but accepts the loss of what damaged streams held.  It writes and
  * syncs their whole records that are surely live and leave no gap in a file.  It then renames their
  * files to <name>.damaged-<n>, and deletes none.  After 0 the next replay succeeds; after a crash

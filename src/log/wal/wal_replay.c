@@ -410,15 +410,22 @@ static int replay_generation(const struct reading *reading, uint64_t number,
                              const struct wal_generation *before, struct wal_generation *generation)
 {
     char *path = wal_files_generation_path(&reading->files, number);
+    struct wal_replay *replay = reading->replay;
     struct buf *content = NULL;
     int result = io_path_read(path, WAL_GENERATION_FILE_BYTES_MAX, &content);
     if (result < 0) {
-        result = wal_replay_checked(reading->replay, path, result);
+        result = wal_replay_checked(replay, path, result);
     } else {
         result = check_generation(reading, content, number, before, generation);
-        result = result < 0 ? result : wal_replay_write(reading->replay, generation, false);
     }
-    if (result == 0 && generation->torn_bytes > 0) {
+    if (replay->peek != NULL) {
+        for (size_t i = 0; result == 0 && i < generation->extent_count; i++) {
+            replay->peek(&generation->extents[i], replay->peek_context);
+        }
+    } else if (result == 0) {
+        result = wal_replay_write(replay, generation, false);
+    }
+    if (result == 0 && replay->peek == NULL && generation->torn_bytes > 0) {
         trace_warn("the write-ahead stream ends in a torn write, which is dropped: %s: %" PRIu32
                    " bytes at position %" PRIu32,
                    path, generation->torn_bytes,
@@ -444,7 +451,7 @@ static int replay_generations(struct reading *reading)
                  ? result
                  : replay_generation(reading, reading->first_generation + 1, &first, &second);
     result = result < 0 ? result : check_missing_files(reading->replay);
-    if (result < 0 || first.extent_count == 0) {
+    if (result < 0 || first.extent_count == 0 || reading->replay->peek != NULL) {
         return result;
     }
     trace_info("Replayed %zu writes from the write-ahead stream of shard %" PRIu32,
@@ -484,13 +491,15 @@ int wal_replay_stream(struct wal_replay *replay, const struct wal_found *found)
     files->salt = state.salt;
     files->first_slot = state.slot ^ 1;
     reading.first_generation = state.first_generation;
-    (void)wal_files_free_reserve(files); /* its space is for the writes that follow */
+    if (replay->peek == NULL) {
+        (void)wal_files_free_reserve(files); /* its space is for the writes that follow */
+    }
     result = result < 0 ? result : read_note(&reading, path);
     if (result == 0 && state.first_generation > 0) {
         result = replay_generations(&reading);
     }
     /* While generations exist, "closed" may be in the page cache or in one slot only. */
-    if (result == 0 && found->has_generations) {
+    if (result == 0 && found->has_generations && replay->peek == NULL) {
         result = io_file_open(&files->state, path, IO_OPEN_WRITE);
         result = wal_replay_checked(replay, path, result < 0 ? result : wal_files_remove(files));
     }
@@ -536,30 +545,37 @@ static bool visit_generation(const char *name, void *context)
     return true;
 }
 
+static int visit_streams(struct wal_replay *replay,
+                         int (*visit)(struct wal_replay *replay, const struct wal_found *found))
+{
+    char *folder = log_path(replay->directory, WAL_FOLDER);
+    int result = io_directory_list(folder, visit_generation, replay);
+    result = wal_replay_checked(replay, folder, result == -ENOENT ? 0 : result);
+    if (result == 0) {
+        result = wal_replay_checked(replay, replay->directory,
+                                    io_directory_list(replay->directory, visit_state, replay));
+    }
+    for (size_t i = 0; i < replay->stream_count && result == 0; i++) {
+        result = visit(replay, &replay->streams[i]);
+    }
+    memory_free(replay->missing);
+    memory_free(replay->streams);
+    memory_free(folder);
+    return result;
+}
+
 int wal_replay_each(const char *directory, const char *logs_folder,
                     const struct wal_only_copies *only_copies, char *error, size_t error_size,
                     int (*visit)(struct wal_replay *replay, const struct wal_found *found))
 {
-    char *folder = log_path(directory, WAL_FOLDER);
     char *logs_directory = log_path(directory, logs_folder);
     struct wal_replay replay = {.directory = directory,
                                 .logs_directory = logs_directory,
                                 .only_copies = only_copies,
                                 .error = error,
                                 .error_size = error_size};
-    int result = io_directory_list(folder, visit_generation, &replay);
-    result = wal_replay_checked(&replay, folder, result == -ENOENT ? 0 : result);
-    if (result == 0) {
-        result = wal_replay_checked(&replay, directory,
-                                    io_directory_list(directory, visit_state, &replay));
-    }
-    for (size_t i = 0; i < replay.stream_count && result == 0; i++) {
-        result = visit(&replay, &replay.streams[i]);
-    }
-    memory_free(replay.missing);
-    memory_free(replay.streams);
+    int result = visit_streams(&replay, visit);
     memory_free(logs_directory);
-    memory_free(folder);
     return result;
 }
 
@@ -568,4 +584,16 @@ int log_wal_replay(const char *directory, const char *logs_folder,
 {
     return wal_replay_each(directory, logs_folder, only_copies, error, error_size,
                            wal_replay_stream);
+}
+
+int log_wal_peek(const char *directory,
+                 void (*peek)(const struct wal_extent *extent, void *context), void *context,
+                 char *error, size_t error_size)
+{
+    struct wal_replay replay = {.directory = directory,
+                                .peek = peek,
+                                .peek_context = context,
+                                .error = error,
+                                .error_size = error_size};
+    return visit_streams(&replay, wal_replay_stream);
 }

@@ -31,6 +31,8 @@ struct wal_replay {
     size_t missing_count;
     size_t missing_capacity;
     size_t written_count; /* of the present stream's extents */
+    void (*peek)(const struct wal_extent *extent, void *context); /* in place of all writes */
+    void *peek_context;
     struct wal_found *streams;
     size_t stream_count;
     size_t stream_capacity;

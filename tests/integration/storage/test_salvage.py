@@ -8,9 +8,11 @@ import pytest
 from admin.test_health_of_configs import problems
 from cluster import wait_for
 from share_consumer import create_topic
+from storage.test_init import flip_a_byte
 from storage.test_last_copy import values_of
-from transactional import Brokers, Producer, succeed
+from transactional import Brokers, Producer, batch, first_error, succeed
 
+REQUEST_TIMED_OUT = 7
 VALUES = [f"value-{number}" for number in range(6)]
 TIERED = {"segment.ms": "1", "remote.storage.enable": "true", "local.retention.ms": "1"}
 
@@ -127,6 +129,96 @@ def test_trimmed_records_stay_deleted(make_cluster):
     assert status == 1 and "may have deleted records" in words
 
 
+def leave_uncommitted(make_cluster, name, version, **fields):
+    """Returns a cluster with the record "first", and its only running broker, which has taken the request without a majority."""
+    def attempt():
+        cluster = make_cluster(tls=False).start()
+        cluster.create_topic("t", replication=3)
+        cluster.tool("produce", "t", "-v", "first")
+        leader = cluster.leader_of("t")
+        for broker in cluster.brokers.values():
+            if broker is not leader:
+                broker.kill()
+        error = first_error(Brokers.of(cluster, retriable=()).ask_port(leader.kafka_port, name, version, timeout_ms=100, **fields))
+        return error == REQUEST_TIMED_OUT and (cluster, leader)  # otherwise the leader has stepped down first
+    return wait_for(attempt, "a request that stays uncommitted")
+
+
+def test_a_trim_of_unknown_outcome_is_named(make_cluster):
+    cluster, leader = leave_uncommitted(make_cluster, "delete_records", 2, topics=[
+        {"name": "t", "partitions": [{"partition_index": 0, "offset": 1}]}])
+    assert leader.stop() == 0
+    folder = leader.directory / "groups/1001"
+    status, values, words = salvage(cluster, folder=folder)
+    assert (status, values) == (1, []) and "left out the offsets 0 to 0," in words
+    assert salvage(cluster, "--keep", 0, folder=folder)[:2] == (0, ["first"])
+
+
+def test_a_damaged_control_log_hides_no_batch_behind_a_truncation(make_cluster):
+    cluster, leader = leave_uncommitted(make_cluster, "produce", 9, acks=-1, topic_data=[
+        {"name": "t", "partition_data": [{"index": 0, "records": batch([b"uncommitted"])}]}])
+    leader.kill()
+    for broker in cluster.brokers.values():
+        if broker is not leader:
+            broker.start()
+    cluster.tool("produce", "t", "-v", "second")
+    leader.start()
+    cluster.wait_until_ready()
+    wait_for(lambda: cluster.replicas_agree("t"), "the truncation")
+    assert leader.stop() == 0
+    folder = leader.directory / "groups/1001"
+    assert salvage(cluster, folder=folder)[:2] == (0, ["first", "second"])
+    whole = (folder / "epochs").read_bytes()
+    for position in range(1024, len(whole), 20):
+        (folder / "epochs").write_bytes(whole)
+        flip_a_byte(folder / "epochs", position)
+        assert salvage(cluster, folder=folder)[1] == ["first", "second"], position
+
+
+@pytest.mark.parametrize("commits", [False, True])
+def test_a_transaction_without_its_marker_is_left_to_the_operator(make_cluster, commits):
+    cluster = make_cluster(size=1, tls=False, transaction_topic_partitions=1).start()
+    brokers = Brokers.of(cluster)
+    create_topic(brokers, "t")
+    producer = Producer(brokers, "one").init()
+    for value, outcome in ("doubtful", commits), ("next", not commits):
+        producer.send("t", [value])
+        succeed(producer.try_end(outcome))
+    producer.send("t", ["open"])
+    assert cluster.brokers[1].stop() == 0
+    (segment,) = folder_of(cluster).glob("*.log")
+    flip_a_byte(segment, batch_positions(segment.read_bytes())[1] + 65)
+    decided = [] if commits else ["next"]
+    status, values, words = salvage(cluster)
+    assert (status, values) == (1, decided) and "give --keep 0\n" in words and "give --keep 4\n" in words
+    assert salvage(cluster, "--keep", 0, "--keep", 4)[1] == ["doubtful", *decided, "open"]
+    assert "--keep 2: no records" in salvage(cluster, "--keep", 2)[2]
+
+
+def test_records_that_are_only_in_the_write_ahead_stream_are_printed(make_cluster):
+    cluster = make_cluster(size=1, tls=False, shards=1).start()
+    broker, brokers = cluster.brokers[1], Brokers.of(cluster)
+    create_topic(brokers, "t", partitions=32)
+    sent = []
+
+    def crashes_before_the_segment_is_written():
+        for partition in range(32):
+            brokers.end_offset("t", partition)  # waits for the leader
+        for _ in range(5):
+            sent.append(f"value-{len(sent)}")
+            answer = brokers.ask(("t", 0), "produce", 9, acks=-1, timeout_ms=10000, topic_data=[
+                {"name": "t", "partition_data": [{"index": index, "records": batch([sent[-1].encode()])} for index in range(32)]}])
+            succeed(first_error(answer))
+        broker.kill()
+        before = {path: path.read_bytes() for path in broker.directory.rglob("*") if path.is_file()}
+        assert salvage(cluster)[:2] == (0, sent)
+        assert before == {path: path.read_bytes() for path in broker.directory.rglob("*") if path.is_file()}
+        is_deferred = not any(sent[-1].encode() in path.read_bytes() for path in folder_of(cluster).glob("*.log"))
+        cluster.start()
+        return is_deferred
+    wait_for(crashes_before_the_segment_is_written, "a deferred append")
+
+
 def test_describe_shows_the_partitions_beside_a_damaged_leader(make_cluster):
     cluster = make_cluster(size=1, tls=False).start()
     cluster.tool("topic", "create", "t", "-p", 2, "-c", "segment.ms=1")
@@ -137,7 +229,7 @@ def test_describe_shows_the_partitions_beside_a_damaged_leader(make_cluster):
         path.write_bytes(path.read_bytes().replace(b"precious", b"precioux"))
     cluster.start()
     wait_for(lambda: "leader_damaged" in problems(cluster), "the outage")
-    described = json.loads(cluster.tool("topic", "describe", "t", "-o", "json", "--timeout-ms", 1000).stdout)
+    described = json.loads(cluster.tool("topic", "describe", "t", "-o", "json").stdout)
     assert [partition["end_offset"] for partition in described["partitions"]] == [None, 1]
 
 
@@ -174,13 +266,17 @@ def test_a_tiered_partition_comes_from_the_archive_and_the_segments(make_cluster
     assert salvage(cluster, "--archive", url)[:2] == (0, everything)
     status, values, words = salvage(cluster)
     assert (status, values) == (1, ["local"]) and "the offsets 1 to 14 are only in the archive" in words
+    for name in "group", "epochs", "snapshot":
+        path = folder_of(cluster) / name
+        whole = path.read_bytes()
+        flip_a_byte(path, 1030 if name == "epochs" else len(whole) - 1)
+        status, values, words = salvage(cluster, "--archive", url)
+        assert (status, values[-len(everything):]) == (int(name != "group"), everything) and f"the file {name}" in words
+        path.write_bytes(whole)
     lost = next(path for path in tmp_path.glob("archive/*/tiered/*/1001/*") if b"kept" in path.read_bytes())
     lost.unlink()
     status, values, words = salvage(cluster, "--archive", url)
     assert status == 1 and "kept" not in values and "local" in values and "the offsets 1 to " in words and lost.name in words
-    (folder_of(cluster) / "snapshot").unlink()
-    status, values, words = salvage(cluster, "--archive", url)
-    assert (status, values) == (1, ["local"]) and "unknown whether the offsets below 15" in words
 
 
 def test_a_tiered_mirror_comes_from_the_archive_too(make_cluster, tmp_path):

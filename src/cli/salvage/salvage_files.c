@@ -1,0 +1,128 @@
+/* SPDX-License-Identifier: Apache-2.0
+ *
+ * salvage_files.c -- shows the files of a log with its newest writes.  While a broker runs, and
+ * after its crash, these may be only in the write-ahead stream.
+ */
+#include "cli/salvage/salvage.h"
+
+#include "base/array.h"
+#include "base/path.h"
+#include "cli/tool/output.h"
+#include "log/segment.h"
+#include "log/wal/wal.h"
+#include "replica/commit_checkpoint_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define GROUPS_FOLDER "/groups"
+
+struct peek {
+    struct salvage *salvage;
+    uint64_t raft_group_id;
+};
+
+static void note_extent(const struct wal_extent *extent, void *context)
+{
+    const struct peek *peek = context;
+    struct salvage *salvage = peek->salvage;
+    if (extent->log_number == peek->raft_group_id) {
+        array_reserve(salvage->extents, salvage->extent_capacity, salvage->extent_count + 1);
+        struct wal_extent *copy = &salvage->extents[salvage->extent_count++];
+        *copy = *extent;
+        copy->data =
+            memcpy(memory_allocate(extent->length_bytes), extent->data, extent->length_bytes);
+    }
+}
+
+static uint64_t read_commit_index(const char *data_directory, uint64_t raft_group_id)
+{
+    struct buf *content = NULL;
+    uint64_t commit_index = 0;
+    if (commit_checkpoint_read(data_directory, &content) != 0) {
+        return 0;
+    }
+    for (uint64_t at = COMMIT_CHECKPOINT_PAGE_BYTES; at < content->length_bytes;
+         at += COMMIT_CHECKPOINT_ENTRY_BYTES) {
+        struct commit_checkpoint_entry entry = commit_checkpoint_entry_at(content, at);
+        if (entry.raft_group_id == raft_group_id) {
+            commit_index = entry.durable.commit_index;
+        }
+    }
+    buf_release(content);
+    return commit_index;
+}
+
+/* A running broker writes the stream, then the log's files, and the commit checkpoint only about
+ * what is durable.  So the checkpoint is read first, and the files last. */
+uint64_t salvage_read_data_directory(struct salvage *salvage)
+{
+    char data_directory[PATH_BYTES_MAX];
+    char error[PATH_BYTES_MAX];
+    char *end = NULL;
+    const char *name = strrchr(salvage->directory, '/');
+    struct peek peek = {salvage, strtoull(name + 1, &end, 10)};
+    size_t length = strlen(GROUPS_FOLDER);
+    if (*end != '\0' || (size_t)(name - salvage->directory) < length ||
+        memcmp(name - length, GROUPS_FOLDER, length) != 0 ||
+        !path_join(data_directory, salvage->directory, "../..")) {
+        return 0;
+    }
+    uint64_t commit_index = read_commit_index(data_directory, peek.raft_group_id);
+    if (log_wal_peek(data_directory, note_extent, &peek, error, sizeof error) != 0) {
+        salvage_doubt(salvage, "the newest records may be missing: %s", error);
+    }
+    return commit_index;
+}
+
+/* Returns MAP_FAILED with errno.  The bytes behind the end of the file are zeros. */
+static uint8_t *map_privately(const char *path, size_t *length)
+{
+    struct stat status;
+    uint8_t *data = MAP_FAILED;
+    int descriptor = open(path, O_RDONLY | O_CLOEXEC);
+    if (descriptor >= 0 && fstat(descriptor, &status) == 0) {
+        const int protection = PROT_READ | PROT_WRITE;
+        const int flags = MAP_PRIVATE | MAP_NORESERVE;
+        *length = MAX(*length, (size_t)status.st_size);
+        data = mmap(NULL, *length + 1, protection, flags | MAP_ANONYMOUS, -1, 0);
+        if (data != MAP_FAILED && status.st_size > 0) {
+            data = mmap(data, (size_t)status.st_size, protection, flags | MAP_FIXED, descriptor, 0);
+        }
+    }
+    if (descriptor >= 0) {
+        close(descriptor);
+    }
+    return data;
+}
+
+const uint8_t *salvage_map_file(struct salvage *salvage, uint64_t segment_base, size_t *length)
+{
+    char *path = segment_base == WAL_CONTROL_LOG
+                     ? log_path(salvage->directory, CONTROL_LOG_NAME)
+                     : log_segment_path(salvage->directory, segment_base, LOG_SEGMENT_SUFFIX);
+    const struct wal_extent *extents = salvage->extents;
+    *length = 0;
+    for (size_t i = 0; i < salvage->extent_count; i++) {
+        if (extents[i].segment_base == segment_base) {
+            *length = MAX(*length, (size_t)extents[i].position + extents[i].length_bytes);
+        }
+    }
+    uint8_t *data = map_privately(path, length);
+    if (data == MAP_FAILED) {
+        salvage_doubt(salvage, "cannot read %s: %s", tool_shown(path), strerror(errno));
+    }
+    for (size_t i = 0; data != MAP_FAILED && i < salvage->extent_count; i++) {
+        if (extents[i].segment_base == segment_base) {
+            memcpy(data + extents[i].position, extents[i].data, extents[i].length_bytes);
+        }
+    }
+    memory_free(path);
+    return data != MAP_FAILED ? data : NULL;
+}
