@@ -183,8 +183,8 @@ static void read_segments(struct scan *scan)
     for (size_t i = 0; i < salvage->segment_count; i++) {
         scan->next_base =
             i + 1 < salvage->segment_count ? salvage->segment_bases[i + 1] : INT64_MAX;
-        if (scan->next_base <= salvage->start_offset) {
-            continue; /* a running broker may remove the file at any time */
+        if (scan->next_base <= MAX(salvage->start_offset, scan->next_offset)) {
+            continue; /* deleted, or joined by compaction: a running broker may remove the file */
         }
         skip_to(scan, salvage->segment_bases[i]);
         scan->begun_end = scan->next_offset;
