@@ -6,6 +6,7 @@
  */
 #include "cli/salvage/salvage.h"
 
+#include "base/array.h"
 #include "cli/client/archive_options.h"
 #include "cli/command/command_table.h"
 #include "cli/tool/output.h"
@@ -19,28 +20,28 @@
 #define OFFSET_IN_NAME "-at-"
 
 /* Returns false after a message. */
-static bool take_kept(const struct tool_options *options, struct map *kept)
+static bool read_kept(const struct tool_options *options, struct salvage *salvage)
 {
     const char *text;
     int cursor = 0;
+    size_t capacity = 0;
     while ((text = tool_next_value(options, "--keep", &cursor)) != NULL) {
-        int64_t offset = 0;
-        if (!tool_parse_number("--keep", text, 0, INT64_MAX, &offset)) {
+        array_reserve(salvage->kept, capacity, salvage->kept_count + 1);
+        if (!tool_parse_number("--keep", text, 0, INT64_MAX,
+                               &salvage->kept[salvage->kept_count++])) {
             return false;
         }
-        map_put(kept, (uint64_t)offset + 1, (void *)(uintptr_t)text);
     }
     return true;
 }
 
 static int print_records(struct salvage *salvage, struct io_store *store)
 {
-    const char *unused;
-    size_t position = 0;
     salvage_print_archive(salvage, store);
     salvage_print_segments(salvage);
-    while ((unused = map_next(&salvage->kept, &position)) != NULL) {
-        salvage_doubt(salvage, "--keep %s: no records that were left out begin there", unused);
+    for (size_t i = 0; i < salvage->kept_count; i++) {
+        salvage_doubt(salvage, "--keep %lld: no records that were left out begin there",
+                      (long long)salvage->kept[i]);
     }
     return salvage->is_incomplete ? TOOL_FAILED : TOOL_DONE;
 }
@@ -57,12 +58,12 @@ static int run_salvage(const struct tool_options *options)
     }
     const char *named_offset = strstr(strrchr(directory, '/'), OFFSET_IN_NAME);
     struct salvage salvage = {
+        .given_path = given,
         .directory = directory,
         .from_offset =
             named_offset != NULL ? strtoll(named_offset + strlen(OFFSET_IN_NAME), NULL, 10) : -1};
-    map_init(&salvage.kept);
     if (!tool_take_number(options, "--from", 0, INT64_MAX, &salvage.from_offset) ||
-        !take_kept(options, &salvage.kept)) {
+        !read_kept(options, &salvage)) {
         salvage_free(&salvage);
         return TOOL_USAGE;
     }

@@ -13,16 +13,17 @@
 
 #include "archive/key.h"
 #include "archive/list.h"
-#include "base/map.h"
 #include "cli/tool/tool.h"
 #include "io/store.h"
 #include "log/control_log.h"
 #include "log/wal/wal_format.h"
 
 struct salvage {
-    const char *directory; /* absolute */
+    const char *given_path;
+    const char *directory; /* the same without symbolic links */
     int64_t from_offset;   /* the operator wants the records from here on */
-    struct map kept;       /* has a value for each offset + 1 that was given to --keep */
+    int64_t *kept;         /* the offsets of --keep that salvage_take_kept() has left */
+    size_t kept_count;
 
     int64_t start_offset;   /* below it the segments hold only deleted or archived records */
     int64_t end_offset;     /* the log had reached at least this offset */
@@ -37,17 +38,15 @@ struct salvage {
     bool is_snapshot_lost;
     bool is_control_log_lost; /* wholly or from some place on */
     struct archive_folder folder;
-    bool is_incomplete; /* salvage_doubt() was called */
+    bool is_folder_lost; /* with the file `group` */
+    bool is_incomplete;  /* salvage_doubt() was called */
 };
 
 /* Says what may be missing or wrong in the output, which makes the exit status 1. */
 #define salvage_doubt(salvage, ...) ((salvage)->is_incomplete = true, (void)tool_fail(__VA_ARGS__))
 
-/* Returns true once for an offset that was given to --keep. */
-static inline bool salvage_take_kept(struct salvage *salvage, int64_t offset)
-{
-    return map_take(&salvage->kept, (uint64_t)offset + 1) != NULL;
-}
+/* Returns true as often as the offset was given to --keep. */
+bool salvage_take_kept(struct salvage *salvage, int64_t offset);
 
 /* Names the partition, and fills the second part of the struct.  Returns false after a message when
  * the directory is not that of a replica. */
@@ -57,9 +56,10 @@ void salvage_free(struct salvage *salvage);
 /* Reads what the data directory knows of groups/<id>: fills extents, and returns the commit index.
  * A directory that was moved aside gets neither, because they belong to its successor. */
 uint64_t salvage_read_data_directory(struct salvage *salvage);
+void salvage_drop_extents(struct salvage *salvage);
 /* Maps a segment, or for WAL_CONTROL_LOG the control log, as the broker's next start would find it:
- * with the extents in their places.  The bytes stay until the process ends.  Returns NULL after a
- * message. */
+ * with the extents in their places.  A page that the disk cannot read shows as zeros.  The bytes
+ * stay until the process ends.  Returns NULL after a message. */
 const uint8_t *salvage_map_file(struct salvage *salvage, uint64_t segment_base, size_t *length);
 
 /* Prints the archived records, and raises start_offset behind them.  Without a store it only says

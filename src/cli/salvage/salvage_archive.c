@@ -8,7 +8,9 @@
 #include "base/array.h"
 #include "cli/client/archive_options.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 /* ---- One object ---- */
@@ -93,6 +95,34 @@ static int compare_objects(const void *left, const void *right)
     return a->term > b->term ? -1 : a->term < b->term;
 }
 
+struct folder_search {
+    struct salvage *salvage;
+    struct io_store *store;
+};
+
+/* Stops at the key of an object in the list, which its random nonce tells from all others. */
+static bool visit_key(const struct io_store_entry *entry, void *context)
+{
+    struct salvage *salvage = ((struct folder_search *)context)->salvage;
+    struct archive_folder folder;
+    struct archive_object object;
+    if (archive_key_parse(entry->key, &folder, &object) &&
+        archive_list_has(salvage->tier, &object)) {
+        salvage->folder = folder;
+        return false;
+    }
+    return true;
+}
+
+static bool visit_cluster(const struct io_store_entry *entry, void *context)
+{
+    const struct folder_search *search = context;
+    char prefix[IO_STORE_KEY_SIZE + sizeof "tiered/"];
+    snprintf(prefix, sizeof prefix, "%stiered/", entry->key);
+    return strcmp(entry->key + strspn(entry->key, "0123456789abcdef"), "/") != 0 ||
+           archive_visit_folder(search->store, prefix, visit_key, context);
+}
+
 /* Without all notes, the list of objects is not known, and the folder stands in for it. */
 static bool knows_list(const struct salvage *salvage)
 {
@@ -103,6 +133,10 @@ static struct objects find_objects(struct salvage *salvage, struct io_store *sto
 {
     struct objects objects = {0};
     char prefix[ARCHIVE_KEY_BYTES];
+    if (salvage->is_folder_lost && archive_list_count(salvage->tier) > 0) {
+        (void)archive_visit_folder(store, "", visit_cluster,
+                                   &(struct folder_search){salvage, store});
+    }
     if (knows_list(salvage)) {
         for (size_t i = 0; i < archive_list_count(salvage->tier); i++) {
             add_object(&objects, &salvage->tier->entries[i].object);

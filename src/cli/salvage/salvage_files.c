@@ -14,6 +14,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -21,7 +24,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define GROUPS_FOLDER "/groups"
+/* A running broker may reuse a file of its stream while it is read, which looks like damage. */
+#define PEEK_ATTEMPTS_MAX 8
+
+/* ---- The data directory ---- */
 
 struct peek {
     struct salvage *salvage;
@@ -41,11 +47,38 @@ static void note_extent(const struct wal_extent *extent, void *context)
     }
 }
 
-static uint64_t read_commit_index(const char *data_directory, uint64_t raft_group_id)
+void salvage_drop_extents(struct salvage *salvage)
+{
+    while (salvage->extent_count > 0) {
+        memory_free((void *)(uintptr_t)salvage->extents[--salvage->extent_count].data);
+    }
+}
+
+static void read_extents(struct salvage *salvage, const char *data_directory,
+                         uint64_t raft_group_id)
+{
+    char error[PATH_BYTES_MAX];
+    struct peek peek = {salvage, raft_group_id};
+    for (int attempt = 0; attempt < PEEK_ATTEMPTS_MAX; attempt++) {
+        salvage_drop_extents(salvage);
+        if (log_wal_peek(data_directory, note_extent, &peek, error, sizeof error) == 0) {
+            return;
+        }
+    }
+    salvage_doubt(salvage, "the newest records may be missing: %s", error);
+}
+
+static uint64_t read_commit_index(struct salvage *salvage, const char *data_directory,
+                                  uint64_t raft_group_id)
 {
     struct buf *content = NULL;
     uint64_t commit_index = 0;
-    if (commit_checkpoint_read(data_directory, &content) != 0) {
+    int result = commit_checkpoint_read(data_directory, &content);
+    if (result != 0) {
+        salvage_doubt(salvage,
+                      "the newest records may be missing: cannot read %s/" COMMIT_CHECKPOINT_NAME
+                      ": %s",
+                      tool_shown(data_directory), strerror(-result));
         return 0;
     }
     for (uint64_t at = COMMIT_CHECKPOINT_PAGE_BYTES; at < content->length_bytes;
@@ -59,26 +92,61 @@ static uint64_t read_commit_index(const char *data_directory, uint64_t raft_grou
     return commit_index;
 }
 
+/* Returns the id if the path is <data directory>/groups/<id>, or else 0. */
+static uint64_t split_path(const char *path, char data_directory[PATH_BYTES_MAX])
+{
+    char copy[PATH_BYTES_MAX];
+    char *end = NULL;
+    snprintf(copy, sizeof copy, "%s", path);
+    uint64_t raft_group_id = strtoull(basename(copy), &end, 10);
+    if (*end != '\0') {
+        return 0;
+    }
+    char *groups = dirname(copy);
+    if (strcmp(basename(groups), "groups") != 0) {
+        return 0;
+    }
+    snprintf(data_directory, PATH_BYTES_MAX, "%s", dirname(groups));
+    return raft_group_id;
+}
+
 /* A running broker writes the stream, then the log's files, and the commit checkpoint only about
  * what is durable.  So the checkpoint is read first, and the files last. */
 uint64_t salvage_read_data_directory(struct salvage *salvage)
 {
     char data_directory[PATH_BYTES_MAX];
-    char error[PATH_BYTES_MAX];
-    char *end = NULL;
-    const char *name = strrchr(salvage->directory, '/');
-    struct peek peek = {salvage, strtoull(name + 1, &end, 10)};
-    size_t length = strlen(GROUPS_FOLDER);
-    if (*end != '\0' || (size_t)(name - salvage->directory) < length ||
-        memcmp(name - length, GROUPS_FOLDER, length) != 0 ||
-        !path_join(data_directory, salvage->directory, "../..")) {
+    /* The given path comes first, because groups may be a symbolic link to another disk. */
+    uint64_t raft_group_id = split_path(salvage->given_path, data_directory);
+    if (raft_group_id == 0) {
+        raft_group_id = split_path(salvage->directory, data_directory);
+    }
+    if (raft_group_id == 0) {
+        const char *name = strrchr(salvage->directory, '/');
+        if (strstr(name, ".diverged-") == NULL && strstr(name, ".damaged-") == NULL) {
+            salvage_doubt(
+                salvage,
+                "the newest records may be missing, because a broker keeps them beside groups/: "
+                "name the replica in its data directory, or in a copy of all of it");
+        }
         return 0;
     }
-    uint64_t commit_index = read_commit_index(data_directory, peek.raft_group_id);
-    if (log_wal_peek(data_directory, note_extent, &peek, error, sizeof error) != 0) {
-        salvage_doubt(salvage, "the newest records may be missing: %s", error);
-    }
+    uint64_t commit_index = read_commit_index(salvage, data_directory, raft_group_id);
+    read_extents(salvage, data_directory, raft_group_id);
     return commit_index;
+}
+
+/* ---- Mapping ---- */
+
+/* Puts zeros in place of a page that the disk cannot read, so that only its batches are lost. */
+static void replace_page(int number, siginfo_t *fault, void *context)
+{
+    (void)context;
+    uintptr_t page_bytes = (uintptr_t)getpagesize();
+    void *page = (void *)((uintptr_t)fault->si_addr & ~(page_bytes - 1));
+    if (mmap(page, page_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1,
+             0) == MAP_FAILED) {
+        signal(number, SIG_DFL);
+    }
 }
 
 /* Returns MAP_FAILED with errno.  The bytes behind the end of the file are zeros. */
@@ -114,6 +182,8 @@ const uint8_t *salvage_map_file(struct salvage *salvage, uint64_t segment_base, 
             *length = MAX(*length, (size_t)extents[i].position + extents[i].length_bytes);
         }
     }
+    sigaction(SIGBUS, &(struct sigaction){.sa_sigaction = replace_page, .sa_flags = SA_SIGINFO},
+              NULL);
     uint8_t *data = map_privately(path, length);
     if (data == MAP_FAILED) {
         salvage_doubt(salvage, "cannot read %s: %s", tool_shown(path), strerror(errno));

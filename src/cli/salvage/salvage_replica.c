@@ -23,6 +23,17 @@
 #define SEGMENT_NAME_DIGITS 20
 #define DESCRIPTION_HEAD_BYTES 9 /* version and group id; see partition_spec_encode() */
 
+bool salvage_take_kept(struct salvage *salvage, int64_t offset)
+{
+    for (size_t i = 0; i < salvage->kept_count; i++) {
+        if (salvage->kept[i] == offset) {
+            salvage->kept[i] = salvage->kept[--salvage->kept_count];
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool note_segment(const char *name, void *context)
 {
     struct salvage *salvage = context;
@@ -58,8 +69,7 @@ static bool list_segments(struct salvage *salvage)
                        tool_shown(salvage->directory));
 }
 
-/* The brokers cannot tell the partition, because they may have given its group id to another.  Most
- * damage leaves the fields usable, and wrong ids can only make objects seem missing. */
+/* The brokers cannot tell the partition, because they may have given its group id to another. */
 static void read_group(struct salvage *salvage)
 {
     char path[PATH_BYTES_MAX];
@@ -68,6 +78,7 @@ static void read_group(struct salvage *salvage)
     if (!path_join(path, salvage->directory, "group") ||
         io_path_read(path, REPLICA_RECORD_BYTES_MAX, &content) != 0 ||
         !replica_record_decode(&record, content)) {
+        salvage->is_folder_lost = true;
         tool_fail("warning: the file group, which names the partition, is damaged or missing");
     }
     buf_release(content);
@@ -172,11 +183,11 @@ static void settle_start(struct salvage *salvage, int64_t requested_start)
     }
     first_offset = MAX(first_offset, salvage->from_offset);
     if (first_offset < requested_start && !salvage_take_kept(salvage, first_offset)) {
-        salvage_doubt(salvage,
-                      "left out the offsets %lld to %lld, because this copy does not know whether "
-                      "their deletion took effect; --keep %lld prints them",
-                      (long long)first_offset, (long long)requested_start - 1,
-                      (long long)first_offset);
+        salvage_doubt(
+            salvage,
+            "left out the offsets %lld to %lld, because this copy does not know whether their "
+            "deletion took effect; if the partition starts before their end, add --keep %lld",
+            (long long)first_offset, (long long)requested_start - 1, (long long)first_offset);
         salvage->start_offset = MAX(salvage->start_offset, requested_start);
         archive_list_move_start(salvage->tier, requested_start);
     }
@@ -212,12 +223,10 @@ bool salvage_read_replica(struct salvage *salvage)
 
 void salvage_free(struct salvage *salvage)
 {
-    for (size_t i = 0; i < salvage->extent_count; i++) {
-        memory_free((void *)(uintptr_t)salvage->extents[i].data);
-    }
+    salvage_drop_extents(salvage);
     memory_free(salvage->extents);
     memory_free(salvage->segment_bases);
     control_log_state_free(&salvage->control);
     archive_list_free(salvage->tier);
-    map_free(&salvage->kept);
+    memory_free(salvage->kept);
 }

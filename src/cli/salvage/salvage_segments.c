@@ -6,6 +6,7 @@
 #include "cli/salvage/salvage.h"
 
 #include "base/array.h"
+#include "base/map.h"
 #include "base/text.h"
 #include "cli/client/records.h"
 #include "cli/tool/message_json.h"
@@ -23,7 +24,10 @@ struct transaction {
     int64_t producer_id;
     int64_t first_offset;
     int64_t last_offset;
-    int64_t commit_offset; /* of its marker, or UNDECIDED or ABORTED */
+    int64_t commit_offset;   /* of its marker, or UNDECIDED or ABORTED */
+    size_t gap_count;        /* of the scan at its batches */
+    size_t earlier;          /* the place + 1 of its producer's batches before that gap; 0: none */
+    const char *next_marker; /* "commits" or "aborts"; NULL: none follows */
     bool is_kept;
 };
 
@@ -43,6 +47,7 @@ struct scan {
     struct transaction *transactions;
     size_t transaction_count;
     size_t transaction_capacity;
+    size_t gap_count;
     struct map open; /* by producer id + 1: the place of its transaction + 1 */
 };
 
@@ -52,20 +57,26 @@ static size_t note_transactional(struct scan *scan, const struct wire_batch *hea
 {
     uint64_t key = (uint64_t)head->producer_id + 1;
     size_t number = (uintptr_t)map_take(&scan->open, key);
+    bool continues = number > 0 && scan->transactions[number - 1].gap_count == scan->gap_count;
     struct wire_marker marker;
     if (wire_marker_read(&marker, head)) {
-        if (number > 0) {
+        if (continues) {
             scan->transactions[number - 1].commit_offset =
                 marker.is_commit ? head->base_offset : ABORTED;
         }
+        for (; number > 0; number = scan->transactions[number - 1].earlier) {
+            scan->transactions[number - 1].next_marker = marker.is_commit ? "commits" : "aborts";
+        }
         return 0;
     }
-    if (number == 0) {
+    if (!continues) {
         array_reserve(scan->transactions, scan->transaction_capacity, scan->transaction_count + 1);
         scan->transactions[scan->transaction_count++] = (struct transaction){
             .producer_id = head->producer_id,
             .first_offset = MAX(head->base_offset, scan->salvage->start_offset),
-            .commit_offset = UNDECIDED};
+            .commit_offset = UNDECIDED,
+            .gap_count = scan->gap_count,
+            .earlier = number};
         number = scan->transaction_count;
     }
     scan->transactions[number - 1].last_offset = head->base_offset + head->last_offset_delta;
@@ -83,12 +94,16 @@ static void report_undecided(struct scan *scan)
         }
         transaction->is_kept = salvage_take_kept(scan->salvage, transaction->first_offset);
         if (!transaction->is_kept) {
-            salvage_doubt(
-                scan->salvage,
-                "left out the transaction of producer %lld at the offsets %lld to %lld, "
-                "whose end this copy does not know; if it was committed, give --keep %lld",
-                (long long)transaction->producer_id, (long long)transaction->first_offset,
-                (long long)transaction->last_offset, (long long)transaction->first_offset);
+            salvage_doubt(scan->salvage,
+                          "left out the transaction of producer %lld at the offsets %lld to %lld, "
+                          "because %s%s; if it was committed, add --keep %lld",
+                          (long long)transaction->producer_id, (long long)transaction->first_offset,
+                          (long long)transaction->last_offset,
+                          transaction->next_marker == NULL
+                              ? "this copy has no marker for it"
+                              : "a gap may hide its marker, although the next readable one ",
+                          transaction->next_marker == NULL ? "" : transaction->next_marker,
+                          (long long)transaction->first_offset);
         }
     }
 }
@@ -102,8 +117,7 @@ static void skip_to(struct scan *scan, int64_t offset)
     if (first_offset < offset) {
         salvage_doubt(scan->salvage, "the offsets %lld to %lld are damaged or missing",
                       (long long)first_offset, (long long)offset - 1);
-        map_free(&scan->open);
-        map_init(&scan->open);
+        scan->gap_count++;
     }
     scan->next_offset = MAX(scan->next_offset, offset);
 }
@@ -203,6 +217,11 @@ void salvage_print_batch(struct salvage *salvage, const struct wire_batch *head,
                          int64_t from_offset)
 {
     struct records records;
+    if (!wire_batch_crc_matches(head)) { /* the disk has failed to read it a second time */
+        salvage_doubt(salvage, "the offsets %lld to %lld are damaged or missing",
+                      (long long)head->base_offset, (long long)end_offset_of(head) - 1);
+        return;
+    }
     records_open(&records, "", 0, (struct wire_bytes){head->data, (int32_t)head->total_bytes});
     while (records_next(&records)) {
         if (records.offset >= from_offset) {

@@ -2,11 +2,12 @@
 import json
 import random
 import shutil
+import subprocess
 
 import mirrored
 import pytest
 from admin.test_health_of_configs import problems
-from cluster import wait_for
+from cluster import BUILD, wait_for
 from share_consumer import create_topic
 from storage.test_init import flip_a_byte
 from storage.test_last_copy import values_of
@@ -116,6 +117,31 @@ def test_an_end_that_is_lost_after_a_crash_is_named(make_cluster):
     assert salvage(cluster)[:2] == (0, VALUES)
 
 
+def test_a_replica_outside_its_data_directory_is_not_called_whole(make_cluster):
+    cluster = filled(make_cluster)
+    cluster.brokers[1].kill()
+    groups = folder_of(cluster).parent
+    groups.symlink_to(groups.rename(cluster.directory / "disk"))
+    assert salvage(cluster)[:2] == (0, VALUES)
+    status, _, words = salvage(cluster, folder=cluster.directory / "disk/1001")
+    assert status == 1 and "the newest records may be missing" in words
+
+
+def test_a_page_that_cannot_be_read_costs_only_its_batches(make_cluster):
+    """A mapped page behind the end of its file raises SIGBUS, as a bad sector does."""
+    cluster = make_cluster(size=1, tls=False).start()
+    cluster.tool("topic", "create", "t", "-p", 1, "-c", "segment.ms=1")
+    values = ["a" * 500_000, "b" * 500_000, "last"]
+    for value in values:
+        cluster.tool("produce", "t", stdin=value)
+    assert cluster.brokers[1].stop() == 0
+    with subprocess.Popen([BUILD / "flotilla", "salvage", folder_of(cluster), "--from", "0"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as tool:
+        begin = tool.stdout.read(1)  # the first record now fills the pipe
+        sorted(folder_of(cluster).glob("*.log"))[1].write_bytes(b"")
+        assert values_of(begin + tool.stdout.read()) == [values[0], "last"]
+        assert "the offsets 1 to 1 are damaged" in tool.stderr.read() and tool.wait() == 1
+
+
 def test_trimmed_records_stay_deleted(make_cluster):
     cluster = make_cluster(size=1, tls=False).start()
     cluster.tool("topic", "create", "t", "-p", 1)
@@ -190,7 +216,8 @@ def test_a_transaction_without_its_marker_is_left_to_the_operator(make_cluster, 
     flip_a_byte(segment, batch_positions(segment.read_bytes())[1] + 65)
     decided = [] if commits else ["next"]
     status, values, words = salvage(cluster)
-    assert (status, values) == (1, decided) and "give --keep 0\n" in words and "give --keep 4\n" in words
+    assert (status, values) == (1, decided) and "add --keep 4\n" in words
+    assert f"the next readable one {'aborts' if commits else 'commits'}; if it was committed, add --keep 0\n" in words
     assert salvage(cluster, "--keep", 0, "--keep", 4)[1] == ["doubtful", *decided, "open"]
     assert "--keep 2: no records" in salvage(cluster, "--keep", 2)[2]
 
@@ -269,7 +296,7 @@ def test_a_tiered_partition_comes_from_the_archive_and_the_segments(make_cluster
     for name in "group", "epochs", "snapshot":
         path = folder_of(cluster) / name
         whole = path.read_bytes()
-        flip_a_byte(path, 1030 if name == "epochs" else len(whole) - 1)
+        flip_a_byte(path, {"group": 10, "epochs": 1030, "snapshot": len(whole) - 1}[name])
         status, values, words = salvage(cluster, "--archive", url)
         assert (status, values[-len(everything):]) == (int(name != "group"), everything) and f"the file {name}" in words
         path.write_bytes(whole)
