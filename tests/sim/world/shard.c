@@ -200,3 +200,10 @@ void shard_post_from_outside(struct shard *shard, struct shard_message *message)
     list_append(&shard->inbox_outside, &message->node);
     loop_wake(shard->loop);
 }
+
+struct shard_message *shard_take_late(struct shard *shard)
+{
+    struct list_node *node =
+        the_world->process->loops_running == 0 ? list_take_first(&shard->inbox_outside) : NULL;
+    return node != NULL ? container_of(node, struct shard_message, node) : NULL;
+}
