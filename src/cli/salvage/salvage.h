@@ -61,6 +61,8 @@ void salvage_drop_extents(struct salvage *salvage);
  * with the extents in their places.  A page that the disk cannot read shows as zeros.  The bytes
  * stay until the process ends.  Returns NULL after a message. */
 const uint8_t *salvage_map_file(struct salvage *salvage, uint64_t segment_base, size_t *length);
+/* Returns the number of such pages so far. */
+int salvage_unreadable_pages(void);
 
 /* Prints the archived records, and raises start_offset behind them.  Without a store it only says
  * which records the segments lack. */

@@ -137,6 +137,10 @@ static struct objects find_objects(struct salvage *salvage, struct io_store *sto
         (void)archive_visit_folder(store, "", visit_cluster,
                                    &(struct folder_search){salvage, store});
     }
+    if (salvage->is_folder_lost && salvage->is_snapshot_lost) {
+        salvage_doubt(salvage, "without the files group and snapshot, the partition's folder in "
+                               "the archive may not be found");
+    }
     if (knows_list(salvage)) {
         for (size_t i = 0; i < archive_list_count(salvage->tier); i++) {
             add_object(&objects, &salvage->tier->entries[i].object);

@@ -14,6 +14,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <libgen.h>
 #include <signal.h>
 #include <stdio.h>
@@ -72,24 +73,22 @@ static uint64_t read_commit_index(struct salvage *salvage, const char *data_dire
                                   uint64_t raft_group_id)
 {
     struct buf *content = NULL;
-    uint64_t commit_index = 0;
-    int result = commit_checkpoint_read(data_directory, &content);
-    if (result != 0) {
-        salvage_doubt(salvage,
-                      "the newest records may be missing: cannot read %s/" COMMIT_CHECKPOINT_NAME
-                      ": %s",
-                      tool_shown(data_directory), strerror(-result));
-        return 0;
-    }
-    for (uint64_t at = COMMIT_CHECKPOINT_PAGE_BYTES; at < content->length_bytes;
+    struct commit_checkpoint_entry entry = {0};
+    (void)commit_checkpoint_read(data_directory, &content);
+    for (uint64_t at = COMMIT_CHECKPOINT_PAGE_BYTES;
+         content != NULL && at < content->length_bytes && entry.raft_group_id != raft_group_id;
          at += COMMIT_CHECKPOINT_ENTRY_BYTES) {
-        struct commit_checkpoint_entry entry = commit_checkpoint_entry_at(content, at);
-        if (entry.raft_group_id == raft_group_id) {
-            commit_index = entry.durable.commit_index;
-        }
+        entry = commit_checkpoint_entry_at(content, at);
     }
     buf_release(content);
-    return commit_index;
+    if (entry.raft_group_id != raft_group_id) {
+        salvage_doubt(salvage,
+                      "the newest records may be missing: %s/" COMMIT_CHECKPOINT_NAME
+                      " does not tell where this log ends",
+                      tool_shown(data_directory));
+        return 0;
+    }
+    return entry.durable.commit_index;
 }
 
 /* Returns the id if the path is <data directory>/groups/<id>, or else 0. */
@@ -121,8 +120,9 @@ uint64_t salvage_read_data_directory(struct salvage *salvage)
         raft_group_id = split_path(salvage->directory, data_directory);
     }
     if (raft_group_id == 0) {
-        const char *name = strrchr(salvage->directory, '/');
-        if (strstr(name, ".diverged-") == NULL && strstr(name, ".damaged-") == NULL) {
+        const char *name = strrchr(salvage->directory, '/') + 1;
+        if (fnmatch("+([0-9]).@(damaged|diverged)-+([0-9])?(-at-+([0-9]))", name, FNM_EXTMATCH) !=
+            0) {
             salvage_doubt(
                 salvage,
                 "the newest records may be missing, because a broker keeps them beside groups/: "
@@ -137,10 +137,18 @@ uint64_t salvage_read_data_directory(struct salvage *salvage)
 
 /* ---- Mapping ---- */
 
+static volatile sig_atomic_t unreadable_pages;
+
+int salvage_unreadable_pages(void)
+{
+    return unreadable_pages;
+}
+
 /* Puts zeros in place of a page that the disk cannot read, so that only its batches are lost. */
 static void replace_page(int number, siginfo_t *fault, void *context)
 {
     (void)context;
+    unreadable_pages++;
     uintptr_t page_bytes = (uintptr_t)getpagesize();
     void *page = (void *)((uintptr_t)fault->si_addr & ~(page_bytes - 1));
     if (mmap(page, page_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1,

@@ -182,15 +182,19 @@ static void settle_start(struct salvage *salvage, int64_t requested_start)
                   (long long)first_offset);
     }
     first_offset = MAX(first_offset, salvage->from_offset);
-    if (first_offset < requested_start && !salvage_take_kept(salvage, first_offset)) {
-        salvage_doubt(
-            salvage,
-            "left out the offsets %lld to %lld, because this copy does not know whether their "
-            "deletion took effect; if the partition starts before their end, add --keep %lld",
-            (long long)first_offset, (long long)requested_start - 1, (long long)first_offset);
-        salvage->start_offset = MAX(salvage->start_offset, requested_start);
-        archive_list_move_start(salvage->tier, requested_start);
+    if (first_offset >= requested_start) {
+        return;
     }
+    if (!salvage_take_kept(salvage, first_offset)) {
+        salvage_doubt(salvage,
+                      "left out the offsets %lld to %lld, because this copy does not know whether "
+                      "their deletion took effect; if the partition starts among them, give its "
+                      "start to both --from and --keep",
+                      (long long)first_offset, (long long)requested_start - 1);
+        first_offset = requested_start;
+    }
+    salvage->start_offset = MAX(salvage->start_offset, first_offset);
+    archive_list_move_start(salvage->tier, first_offset);
 }
 
 bool salvage_read_replica(struct salvage *salvage)

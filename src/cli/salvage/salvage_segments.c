@@ -222,6 +222,7 @@ void salvage_print_batch(struct salvage *salvage, const struct wire_batch *head,
                       (long long)head->base_offset, (long long)end_offset_of(head) - 1);
         return;
     }
+    int unreadable_pages = salvage_unreadable_pages();
     records_open(&records, "", 0, (struct wire_bytes){head->data, (int32_t)head->total_bytes});
     while (records_next(&records)) {
         if (records.offset >= from_offset) {
@@ -236,6 +237,12 @@ void salvage_print_batch(struct salvage *salvage, const struct wire_batch *head,
     if (records.error != NULL) {
         salvage_doubt(salvage, "the batch at offset %lld is unreadable: %s",
                       (long long)head->base_offset, records.error);
+    }
+    if (salvage_unreadable_pages() > unreadable_pages) {
+        salvage_doubt(
+            salvage,
+            "the disk failed while the offsets %lld to %lld were printed, so they may be wrong",
+            (long long)head->base_offset, (long long)end_offset_of(head) - 1);
     }
     records_close(&records);
 }
@@ -271,6 +278,12 @@ void salvage_print_segments(struct salvage *salvage)
     read_segments(&scan);
     report_undecided(&scan);
     print_visible(&scan);
+    if (salvage_unreadable_pages() > 0) {
+        salvage_doubt(
+            salvage,
+            "the disk could not read some pages, so records after offset %lld may be missing too",
+            (long long)scan.next_offset - 1);
+    }
     map_free(&scan.open);
     memory_free(scan.transactions);
     memory_free(scan.batches);

@@ -123,8 +123,11 @@ def test_a_replica_outside_its_data_directory_is_not_called_whole(make_cluster):
     groups = folder_of(cluster).parent
     groups.symlink_to(groups.rename(cluster.directory / "disk"))
     assert salvage(cluster)[:2] == (0, VALUES)
-    status, _, words = salvage(cluster, folder=cluster.directory / "disk/1001")
-    assert status == 1 and "the newest records may be missing" in words
+    copy = shutil.copytree(folder_of(cluster), cluster.directory / "1001.damaged-copy")
+    (cluster.brokers[1].directory / "commit-checkpoint").write_bytes(b"")
+    for folder in cluster.directory / "disk/1001", copy, folder_of(cluster):
+        status, _, words = salvage(cluster, folder=folder)
+        assert status == 1 and "the newest records may be missing" in words
 
 
 def test_a_page_that_cannot_be_read_costs_only_its_batches(make_cluster):
@@ -139,7 +142,8 @@ def test_a_page_that_cannot_be_read_costs_only_its_batches(make_cluster):
         begin = tool.stdout.read(1)  # the first record now fills the pipe
         sorted(folder_of(cluster).glob("*.log"))[1].write_bytes(b"")
         assert values_of(begin + tool.stdout.read()) == [values[0], "last"]
-        assert "the offsets 1 to 1 are damaged" in tool.stderr.read() and tool.wait() == 1
+        words = tool.stderr.read()
+        assert tool.wait() == 1 and "the offsets 1 to 1 are damaged" in words and "after offset 2 may be missing" in words
 
 
 def test_trimmed_records_stay_deleted(make_cluster):
@@ -150,6 +154,10 @@ def test_trimmed_records_stay_deleted(make_cluster):
     assert cluster.brokers[1].stop() == 0
     status, values, words = salvage(cluster)
     assert (status, values) == (0, VALUES[2:]) and "this copy begins at offset 2;" in words
+    aside = shutil.copytree(folder_of(cluster), cluster.directory / "1001.damaged-1")
+    (aside / "snapshot").unlink(missing_ok=True)  # nothing shows that the trim was committed
+    result = cluster.tool("salvage", aside, "--from", 1, "--keep", 1)
+    assert values_of(result.stdout) == VALUES[1:]
     (folder_of(cluster) / "epochs").unlink()
     status, _, words = salvage(cluster)
     assert status == 1 and "may have deleted records" in words
