@@ -240,7 +240,8 @@ uint64_t log_next_offset(const struct log *log);
  * committed moves the start offset. */
 void log_set_commit(struct log *log, uint64_t commit_index);
 /* Sets the index of the applier's snapshot on disk: retention drops no entry above it.  log_open()
- * reads the index from the snapshot's file. */
+ * reads the index from the snapshot's file.  The index may fall, because a leader that has just
+ * started can send an older snapshot than the one before it did. */
 void log_set_snapshot(struct log *log, uint64_t snapshot_index);
 /* Spares a start after a crash the batches before that snapshot: asks for a checkpoint, which may
  * make the log dirty, and saves the index of the last segment up to there. */

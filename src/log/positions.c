@@ -57,9 +57,7 @@ bool log_start_move_decode(const uint8_t *payload, size_t length, uint64_t *offs
 
 void log_set_snapshot(struct log *log, uint64_t snapshot_index)
 {
-    if (snapshot_index > log->snapshot_index) {
-        log->snapshot_index = snapshot_index;
-    }
+    log->snapshot_index = snapshot_index;
 }
 
 uint64_t log_offset_after(const struct log *log, uint64_t index)

@@ -67,6 +67,19 @@ static void test_without_timestamp_since_last_append(void **state)
     fixture_close();
 }
 
+static void test_an_older_snapshot_holds_the_entries_after_it(void **state)
+{
+    (void)state;
+    begin();
+    append(NO_TIMESTAMP);
+    log_set_snapshot(fixture.log, 1);
+    fake_advance_ms(KEPT_MS + 1);
+    assert_false(deletes());
+    log_set_snapshot(fixture.log, log_last_index(fixture.log));
+    assert_true(deletes());
+    fixture_close();
+}
+
 static void test_capped_timestamp_in_the_future(void **state)
 {
     (void)state;
@@ -263,6 +276,7 @@ int main(void)
         cmocka_unit_test(test_no_rhythm_of_restarts_keeps_a_segment_open),
         cmocka_unit_test(test_compaction_lag_over_restarts),
         cmocka_unit_test(test_without_timestamp_since_last_append),
+        cmocka_unit_test(test_an_older_snapshot_holds_the_entries_after_it),
         cmocka_unit_test(test_capped_timestamp_in_the_future),
         cmocka_unit_test(test_without_timestamp_over_restarts),
         cmocka_unit_test(test_timestamps),
