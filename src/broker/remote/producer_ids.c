@@ -5,6 +5,7 @@
 #include "broker/remote/producer_ids.h"
 
 #include "broker/controller/forward.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/producer_ids.h"
 #include "wire/allocate_producer_ids.h"
@@ -71,9 +72,11 @@ void producer_ids_take(struct broker_shard *shard, struct producer_id_wait *wait
     struct producer_id_pool *ids = &shard->producer_ids;
     if (ids->next < ids->end) {
         wait->done(wait, ids->next++);
-        return;
+    } else if (topic_place_may_reach_controller(shard)) {
+        producer_ids_await_block(shard, wait);
+    } else {
+        wait->done(wait, -1);
     }
-    producer_ids_await_block(shard, wait);
 }
 
 void producer_ids_await_block(struct broker_shard *shard, struct producer_id_wait *wait)

@@ -16,7 +16,6 @@
 #include "broker/access/audit.h"
 #include "broker/connection/request.h"
 #include "broker/controller/forward.h"
-#include "broker/peer/live_brokers.h"
 #include "broker/route/coordinator_kind.h"
 #include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
@@ -146,15 +145,6 @@ static void shape(const struct topic_creation *creation, struct wire_string name
     }
 }
 
-/* Returns false when a wait for the controller leader would be in vain.  The client of an isolated
- * broker should ask another one soon. */
-static bool may_reach_controller(const struct broker_shard *shard)
-{
-    return !broker_is_isolated(shard) &&
-           (topic_place_leader(shard, CLUSTER_CONTROLLER_GROUP_ID).id >= 0 ||
-            topic_place_expects_leader(shard, CLUSTER_CONTROLLER_GROUP_ID));
-}
-
 void topic_creation_start(struct topic_creation *creation)
 {
     require(creation->count > 0);
@@ -165,7 +155,7 @@ void topic_creation_start(struct topic_creation *creation)
     request.timeout_ms = WAIT_MS;
     request.topics =
         arena_allocate_array(creation->arena, (size_t)creation->count, sizeof(*request.topics));
-    if (request.topics == NULL || !may_reach_controller(creation->shard)) {
+    if (request.topics == NULL || !topic_place_may_reach_controller(creation->shard)) {
         for (int32_t i = 0; i < creation->count; i++) {
             creation->errors[i] = WIRE_ERROR_LEADER_NOT_AVAILABLE;
         }

@@ -151,3 +151,10 @@ bool topic_place_expects_leaders(const struct broker_shard *shard,
     }
     return false;
 }
+
+bool topic_place_may_reach_controller(const struct broker_shard *shard)
+{
+    return !broker_is_isolated(shard) &&
+           (topic_place_leader(shard, CLUSTER_CONTROLLER_GROUP_ID).id >= 0 ||
+            topic_place_expects_leader(shard, CLUSTER_CONTROLLER_GROUP_ID));
+}

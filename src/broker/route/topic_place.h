@@ -52,6 +52,9 @@ struct topic_place_leader topic_place_leader(const struct broker_shard *shard,
  * run, and the leader has been missing for a few seconds at most.  A response may wait for a leader
  * only while this holds, because all later responses on its connection wait with it. */
 bool topic_place_expects_leader(const struct broker_shard *shard, uint64_t raft_group_id);
+/* Returns false when a wait for the controller leader would be in vain.  The client of an isolated
+ * broker should ask another one soon. */
+bool topic_place_may_reach_controller(const struct broker_shard *shard);
 /* Returns true when the above holds for a partition of the topic.  The search begins at partition
  * *awaited, and stores the partition that it finds there.  So a caller that asks in every turn
  * looks at one partition each time. */

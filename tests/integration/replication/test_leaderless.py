@@ -134,6 +134,7 @@ def test_no_response_waits_for_a_controller_without_a_majority(make_cluster):
     running = next(broker for broker in cluster.brokers.values() if broker.is_running())
     wait_for_prompt(Client(running.kafka_port), LEADER_NOT_AVAILABLE, 1, "metadata", 9, topics=[{"name": "new"}],
                     allow_auto_topic_creation=True)
+    wait_for_prompt(Client(running.kafka_port), COORDINATOR_NOT_AVAILABLE, 1, "init_producer_id", 2, transactional_id=None)
 
 
 @pytest.mark.slow

@@ -4,6 +4,7 @@
  */
 #include "broker/controller/forward.h"
 #include "broker/remote/producer_ids.h"
+#include "broker/route/topic_place.h"
 #include "broker/state/broker_shard.h"
 #include "cluster/metadata.h"
 #include "wire/allocate_producer_ids.h"
@@ -19,6 +20,12 @@ static struct cluster_metadata metadata;
 static struct broker_shard shard;
 static forward_done pending;
 static int64_t taken;
+
+bool topic_place_may_reach_controller(const struct broker_shard *asking)
+{
+    (void)asking;
+    return true;
+}
 
 void forward_to_controller(struct broker_shard *sender, int16_t type, int16_t version,
                            struct wire_writer *body, uint32_t timeout_ms, forward_done done,
