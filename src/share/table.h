@@ -69,7 +69,7 @@ void share_table_remove(struct share_entry *entry, struct wire_batch_writer *bat
 const struct share_version *share_entry_newest(const struct share_entry *entry);
 /* Applies a committed batch, and ignores records that it cannot read. */
 void share_table_apply(struct share_table *table, const uint8_t *data, size_t length);
-/* Forgets what was proposed, when the leadership ends. */
+/* Forgets what was proposed, when the leadership ends or the log has refused a batch. */
 void share_table_follow(struct share_table *table);
 
 /* Returns a new buf, or NULL for an empty table. */

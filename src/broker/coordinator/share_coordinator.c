@@ -28,7 +28,7 @@ struct caller {
 /* A batch and the calls that wait for its commit. */
 struct flight {
     struct coordinator_write write;
-    struct broker_shard *shard;
+    struct share_coordinator *coordinator;
     struct wire_batch_writer batch;
     struct caller *callers;
     uint32_t count;
@@ -39,7 +39,12 @@ struct share_coordinator {
     struct coordinator *runtime;
     struct broker_shard *shard;
     struct share_table table;
-    struct flight *open; /* not proposed yet; NULL: none */
+    struct flight *open;   /* not proposed yet; NULL: none */
+    uint32_t flight_count; /* with the open one */
+    /* The table has proposed versions that are not in the log.  A load that repeated such a state
+     * would commit it without its checkpoint.  So stores are refused until all flights have ended,
+     * and the table can forget its proposals. */
+    bool has_refused_flight;
     int64_t now_ms;
     int64_t wall_ms;
     int64_t sweep_ms;
@@ -50,18 +55,24 @@ struct share_coordinator {
 static void land(struct coordinator_write *write, enum wire_error error)
 {
     struct flight *flight = container_of(write, struct flight, write);
+    struct share_coordinator *coordinator = flight->coordinator;
+    struct broker_shard *shard = coordinator->shard;
+    if (--coordinator->flight_count == 0 && coordinator->has_refused_flight) {
+        coordinator->has_refused_flight = false;
+        share_table_follow(&coordinator->table);
+    }
     for (uint32_t i = 0; i < flight->count; i++) {
         const struct caller *caller = &flight->callers[i];
-        if (flight->shard->is_closing) {
+        if (shard->is_closing) {
             /* the caller asks the next leader */
         } else if (caller->loaded != NULL && error == WIRE_ERROR_NONE) {
             const struct tell_shares_request answer = {
                 .kind = SHARE_MESSAGE_ANSWER,
                 .call_id = caller->call_id,
                 .value = {caller->loaded->data, (int32_t)caller->loaded->length_bytes}};
-            share_message_send(flight->shard, caller->broker_id, &answer);
+            share_message_send(shard, caller->broker_id, &answer);
         } else {
-            leader_calls_respond(flight->shard, caller->broker_id, caller->call_id, error);
+            leader_calls_respond(shard, caller->broker_id, caller->call_id, error);
         }
         buf_release(caller->loaded);
     }
@@ -76,6 +87,7 @@ static void close_flight(struct share_coordinator *coordinator, bool proposes)
     if (flight != NULL && proposes && flight->batch.record_count > 0) {
         coordinator_write(coordinator->runtime, wire_batch_writer_finish(&flight->batch),
                           &flight->write);
+        coordinator->has_refused_flight |= flight->write.end_offset == 0;
     } else if (flight != NULL) {
         wire_batch_writer_drop(&flight->batch);
         land(&flight->write, WIRE_ERROR_NOT_COORDINATOR);
@@ -90,7 +102,8 @@ static struct flight *open_flight(struct share_coordinator *coordinator)
     }
     if (coordinator->open == NULL) {
         coordinator->open = memory_allocate(sizeof *coordinator->open);
-        *coordinator->open = (struct flight){.write.done = land, .shard = coordinator->shard};
+        *coordinator->open = (struct flight){.write.done = land, .coordinator = coordinator};
+        coordinator->flight_count++;
         wire_batch_writer_begin(&coordinator->open->batch, coordinator->wall_ms);
     }
     return coordinator->open;
@@ -106,8 +119,10 @@ void share_coordinator_store(struct broker_shard *shard, const struct share_mess
     if (runtime != NULL && coordinator_leads(runtime)) {
         struct share_coordinator *coordinator = coordinator_enter(runtime);
         struct flight *flight = open_flight(coordinator);
-        error = share_table_store(&coordinator->table, (enum share_store_action)store->action,
-                                  store->key, store->value, &flight->batch, &caller.loaded);
+        error = coordinator->has_refused_flight
+                    ? WIRE_ERROR_COORDINATOR_NOT_AVAILABLE
+                    : share_table_store(&coordinator->table, (enum share_store_action)store->action,
+                                        store->key, store->value, &flight->batch, &caller.loaded);
         if (error == WIRE_ERROR_NONE) {
             array_reserve(flight->callers, flight->capacity, flight->count + 1);
             flight->callers[flight->count++] = caller;

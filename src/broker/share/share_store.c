@@ -104,9 +104,13 @@ static bool load(struct share_partition *share, struct wire_bytes value)
     bool is_valid = share_state_decode(&state, value, &arena);
     if (is_valid && state.start_offset >= 0) {
         share_partition_refresh(share);
-        is_valid = share_state_restore(&state, &share->window);
-    }
-    if (is_valid && state.start_offset >= 0) {
+        if (!share_state_restore(&state,
+                                 &share->window)) { /* the window then begins at the start */
+            trace_error("the stored progress of a queue does not fit its checkpoint, so all jobs "
+                        "from offset %lld are delivered again; share group %.*s",
+                        (long long)state.start_offset, share->group->id.length,
+                        share->group->id.data);
+        }
         share_window_truncate(&share->window, share->lead.high_watermark);
         share->state_epoch = state.state_epoch;
         share->created_ms = state.create_timestamp;
