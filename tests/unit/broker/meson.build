@@ -88,6 +88,10 @@ test('broker_producer_ids', executable('test_producer_ids', 'test_producer_ids.c
   '../../../src/broker/remote/producer_ids.c',
   dependencies: [base_dependency, wire_dependency, cluster_dependency, cmocka_dependency]), suite: 'unit')
 
+test('broker_share_coordinator', executable('test_share_coordinator', 'test_share_coordinator.c',
+  '../../../src/broker/coordinator/share_coordinator.c',
+  dependencies: [base_dependency, wire_dependency, cluster_dependency, share_dependency, cmocka_dependency]), suite: 'unit')
+
 # Client connections on a loop that the test turns.
 test('broker_connection', executable('test_broker_connection', 'test_connection.c', 'loop_turn.c',
   dependencies: [broker_dependency, cmocka_dependency]), suite: 'unit')
