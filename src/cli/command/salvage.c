@@ -40,7 +40,7 @@ static int print_records(struct salvage *salvage, struct io_store *store)
     salvage_print_archive(salvage, store);
     salvage_print_segments(salvage);
     for (size_t i = 0; i < salvage->kept_count; i++) {
-        salvage_doubt(salvage, "--keep %lld: no records that were left out begin there",
+        salvage_doubt(salvage, "--keep %lld: no undecided transaction begins there",
                       (long long)salvage->kept[i]);
     }
     return salvage->is_incomplete ? TOOL_FAILED : TOOL_DONE;
@@ -60,9 +60,11 @@ static int run_salvage(const struct tool_options *options)
     struct salvage salvage = {
         .given_path = given,
         .directory = directory,
+        .given_start = -1,
         .from_offset =
             named_offset != NULL ? strtoll(named_offset + strlen(OFFSET_IN_NAME), NULL, 10) : -1};
     if (!tool_take_number(options, "--from", 0, INT64_MAX, &salvage.from_offset) ||
+        !tool_take_number(options, "--start", 0, INT64_MAX, &salvage.given_start) ||
         !read_kept(options, &salvage)) {
         salvage_free(&salvage);
         return TOOL_USAGE;
@@ -97,7 +99,9 @@ const struct tool_command command_salvage = {
     .options = TOOL_OPTIONS(
         {"--from", 0, "OFFSET", "begin here (default: the offset in the name)"},
         {"--keep", 0, "OFFSET",
-         "print records that a message has named as left out; may be repeated"},
+         "print the undecided transaction that begins here; may be repeated"},
+        {"--start", 0, "OFFSET",
+         "the first offset of the partition, for a trim of unknown outcome"},
         {"--archive", 0, "URL", "the brokers' archive_url, for the records of a tiered topic"},
         ARCHIVE_OPTIONS),
     .examples = TOOL_EXAMPLES("flotilla salvage /var/lib/flotilla/groups/1001.diverged-1-at-4711"),

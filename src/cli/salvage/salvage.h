@@ -4,7 +4,7 @@
  *
  * The segments alone do not say where the log begins and ends.  So the other files are read first,
  * and every offset between these bounds is either printed or named in a message.  Records that may
- * be aborted or deleted are printed only if the operator gives their first offset to --keep.
+ * be aborted or deleted are printed only if the operator says so, by --keep or --start.
  *
  * Locality: main thread; blocks.
  */
@@ -22,7 +22,8 @@ struct salvage {
     const char *given_path;
     const char *directory; /* the same without symbolic links */
     int64_t from_offset;   /* the operator wants the records from here on */
-    int64_t *kept;         /* the offsets of --keep that salvage_take_kept() has left */
+    int64_t given_start;   /* of the partition, by --start; -1: none */
+    int64_t *kept;         /* the offsets of --keep that have matched no transaction yet */
     size_t kept_count;
 
     int64_t start_offset;   /* below it the segments hold only deleted or archived records */
@@ -44,9 +45,6 @@ struct salvage {
 
 /* Says what may be missing or wrong in the output, which makes the exit status 1. */
 #define salvage_doubt(salvage, ...) ((salvage)->is_incomplete = true, (void)tool_fail(__VA_ARGS__))
-
-/* Returns true as often as the offset was given to --keep. */
-bool salvage_take_kept(struct salvage *salvage, int64_t offset);
 
 /* Names the partition, and fills the second part of the struct.  Returns false after a message when
  * the directory is not that of a replica. */

@@ -23,17 +23,6 @@
 #define SEGMENT_NAME_DIGITS 20
 #define DESCRIPTION_HEAD_BYTES 9 /* version and group id; see partition_spec_encode() */
 
-bool salvage_take_kept(struct salvage *salvage, int64_t offset)
-{
-    for (size_t i = 0; i < salvage->kept_count; i++) {
-        if (salvage->kept[i] == offset) {
-            salvage->kept[i] = salvage->kept[--salvage->kept_count];
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool note_segment(const char *name, void *context)
 {
     struct salvage *salvage = context;
@@ -181,20 +170,15 @@ static void settle_start(struct salvage *salvage, int64_t requested_start)
         tool_fail("this copy begins at offset %lld; earlier records were deleted",
                   (long long)first_offset);
     }
-    first_offset = MAX(first_offset, salvage->from_offset);
-    if (first_offset >= requested_start) {
-        return;
-    }
-    if (!salvage_take_kept(salvage, first_offset)) {
+    int64_t start_offset = salvage->given_start >= 0 ? salvage->given_start : requested_start;
+    if (salvage->given_start < 0 && MAX(first_offset, salvage->from_offset) < requested_start) {
         salvage_doubt(salvage,
                       "left out the offsets %lld to %lld, because this copy does not know whether "
-                      "their deletion took effect; if the partition starts among them, give its "
-                      "start to both --from and --keep",
+                      "their deletion took effect; give --start the partition's first offset",
                       (long long)first_offset, (long long)requested_start - 1);
-        first_offset = requested_start;
     }
-    salvage->start_offset = MAX(salvage->start_offset, first_offset);
-    archive_list_move_start(salvage->tier, first_offset);
+    salvage->start_offset = MAX(salvage->start_offset, start_offset);
+    archive_list_move_start(salvage->tier, start_offset);
 }
 
 bool salvage_read_replica(struct salvage *salvage)

@@ -84,6 +84,17 @@ static size_t note_transactional(struct scan *scan, const struct wire_batch *hea
     return number;
 }
 
+static bool take_kept(struct salvage *salvage, int64_t offset)
+{
+    for (size_t i = 0; i < salvage->kept_count; i++) {
+        if (salvage->kept[i] == offset) {
+            salvage->kept[i] = salvage->kept[--salvage->kept_count];
+            return true;
+        }
+    }
+    return false;
+}
+
 static void report_undecided(struct scan *scan)
 {
     for (size_t i = 0; i < scan->transaction_count; i++) {
@@ -92,7 +103,7 @@ static void report_undecided(struct scan *scan)
             transaction->last_offset < scan->salvage->from_offset) {
             continue;
         }
-        transaction->is_kept = salvage_take_kept(scan->salvage, transaction->first_offset);
+        transaction->is_kept = take_kept(scan->salvage, transaction->first_offset);
         if (!transaction->is_kept) {
             salvage_doubt(scan->salvage,
                           "left out the transaction of producer %lld at the offsets %lld to %lld, "

@@ -60,6 +60,7 @@ def test_a_replica_keeps_committed_records_that_its_leader_lacks(make_cluster):
     assert values_of(cluster.tool("salvage", kept, "--from", 0).stdout) == ["first", "second", *PRECIOUS]
     commit_offset = json.loads(salvaged.splitlines()[-1])["offset"] + 1
     assert values_of(cluster.tool("salvage", kept, "--from", commit_offset).stdout) == PRECIOUS[-1:]
+    assert values_of(cluster.tool("salvage", kept, "--from", commit_offset, "--start", 1).stdout) == PRECIOUS[-1:]
     assert not cluster.tool("salvage", kept, "--from", commit_offset + 1).stdout
     cluster.tool("produce", "orders", "--partition", 0, "-i", "json", stdin=salvaged)
     assert cluster.tool("consume", "orders", "--exit").stdout.split() == ["first", "second", "later", *PRECIOUS]

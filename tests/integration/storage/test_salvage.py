@@ -156,7 +156,7 @@ def test_trimmed_records_stay_deleted(make_cluster):
     assert (status, values) == (0, VALUES[2:]) and "this copy begins at offset 2;" in words
     aside = shutil.copytree(folder_of(cluster), cluster.directory / "1001.damaged-1")
     (aside / "snapshot").unlink(missing_ok=True)  # nothing shows that the trim was committed
-    result = cluster.tool("salvage", aside, "--from", 1, "--keep", 1)
+    result = cluster.tool("salvage", aside, "--from", 0, "--start", 1)
     assert values_of(result.stdout) == VALUES[1:]
     (folder_of(cluster) / "epochs").unlink()
     status, _, words = salvage(cluster)
@@ -185,7 +185,7 @@ def test_a_trim_of_unknown_outcome_is_named(make_cluster):
     folder = leader.directory / "groups/1001"
     status, values, words = salvage(cluster, folder=folder)
     assert (status, values) == (1, []) and "left out the offsets 0 to 0," in words
-    assert salvage(cluster, "--keep", 0, folder=folder)[:2] == (0, ["first"])
+    assert salvage(cluster, "--start", 0, folder=folder)[:2] == (0, ["first"])
 
 
 def test_a_damaged_control_log_hides_no_batch_behind_a_truncation(make_cluster):
@@ -227,7 +227,7 @@ def test_a_transaction_without_its_marker_is_left_to_the_operator(make_cluster, 
     assert (status, values) == (1, decided) and "add --keep 4\n" in words
     assert f"the next readable one {'aborts' if commits else 'commits'}; if it was committed, add --keep 0\n" in words
     assert salvage(cluster, "--keep", 0, "--keep", 4)[1] == ["doubtful", *decided, "open"]
-    assert "--keep 2: no records" in salvage(cluster, "--keep", 2)[2]
+    assert "--keep 2: no undecided" in salvage(cluster, "--keep", 2)[2]
 
 
 def test_records_that_are_only_in_the_write_ahead_stream_are_printed(make_cluster):
