@@ -236,7 +236,7 @@ static uint32_t count_hung_disks(struct cluster_sim *sim)
 
 static bool is_led_or_hung(struct cluster_sim *sim)
 {
-    return count_hung_disks(sim) > 0 || rest_all_are_led(sim);
+    return count_hung_disks(sim) > 0 || rest_all_are_led(sim, sim->crowd_group_id_end);
 }
 
 static bool has_hung_disk(struct cluster_sim *sim)
@@ -288,6 +288,7 @@ static uint32_t count_led_by(struct cluster_sim *sim, uint32_t host)
 static bool endure_slow_votes(struct cluster_sim *sim, uint32_t host)
 {
     uint32_t led = count_led_by(sim, host);
+    sim->crowd_group_id_end = cluster_next_group_id(rest_metadata(sim));
     sim_world_trace(sim->world, "broker %u leads %u partitions", host, led);
     set_all_syncs(sim, swarm_crowd_sync_ms(&sim->swarm, led) * MS);
     sim->stays_down[host] = true;

@@ -129,7 +129,7 @@ static bool is_led(struct cluster_sim *sim, uint64_t raft_group_id)
                .is_leader;
 }
 
-bool rest_all_are_led(struct cluster_sim *sim)
+bool rest_all_are_led(struct cluster_sim *sim, uint64_t group_id_end)
 {
     const struct cluster_metadata *metadata = rest_metadata(sim);
     const struct cluster_topic *topic;
@@ -137,7 +137,8 @@ bool rest_all_are_led(struct cluster_sim *sim)
     bool are = metadata != NULL && is_led(sim, CLUSTER_CONTROLLER_GROUP_ID);
     while (are && (topic = cluster_topic_next(metadata, &position)) != NULL) {
         for (uint32_t i = 0; i < topic->partition_count && are; i++) {
-            are = is_led(sim, topic->partitions[i].raft_group_id);
+            uint64_t raft_group_id = topic->partitions[i].raft_group_id;
+            are = raft_group_id >= group_id_end || is_led(sim, raft_group_id);
         }
     }
     return are;

@@ -30,8 +30,9 @@ uint32_t rest_find_leader(struct cluster_sim *sim, uint64_t raft_group_id,
 const struct cluster_metadata *rest_metadata(struct cluster_sim *sim);
 
 /* Returns whether every group has a leader on a running broker, that has committed an entry of
- * its term.  A busy writer may keep the end of the log uncommitted for ever. */
-bool rest_all_are_led(struct cluster_sim *sim);
+ * its term.  A busy writer may keep the end of the log uncommitted for ever.  Partitions from
+ * group_id_end on do not count. */
+bool rest_all_are_led(struct cluster_sim *sim, uint64_t group_id_end);
 
 /* Returns whether every group that the metadata assigns to the host runs there, votes, and has the
  * entries that its leader committed. */
