@@ -197,7 +197,7 @@ static void report_missing(struct salvage *salvage, int64_t first_offset, int64_
     }
 }
 
-/* Returns the offset from which the segments must go on. */
+/* Returns the end of the last object that was printed, or 0. */
 static int64_t print_objects(struct salvage *salvage, struct io_store *store,
                              const struct objects *objects)
 {
@@ -206,6 +206,7 @@ static int64_t print_objects(struct salvage *salvage, struct io_store *store,
                               : INT64_MAX;
     int64_t offset = salvage->tier != NULL ? salvage->tier->start_offset
                                            : MIN(objects->items[0].first_offset, local_start);
+    int64_t printed_end = 0;
     offset = MAX(offset, salvage->from_offset);
     for (size_t i = 0; i < objects->count; i++) {
         struct archive_object *object = &objects->items[i];
@@ -224,12 +225,12 @@ static int64_t print_objects(struct salvage *salvage, struct io_store *store,
         } else {
             report_missing(salvage, offset, object->first_offset);
             print_object(salvage, object, request.body->data, offset);
-            offset = object->end_offset;
+            offset = printed_end = object->end_offset;
         }
         buf_release(request.body);
     }
     report_missing(salvage, offset, salvage->start_offset);
-    return offset;
+    return printed_end;
 }
 
 void salvage_print_archive(struct salvage *salvage, struct io_store *store)

@@ -193,8 +193,8 @@ bool salvage_read_replica(struct salvage *salvage)
         return true; /* the command only names the partition */
     }
     salvage->is_control_log_lost = !read_control_log(salvage);
-    if (!salvage
-             ->is_control_log_lost) { /* an index gives an offset only with all control entries */
+    /* An index gives an offset only with all control entries. */
+    if (!salvage->is_control_log_lost) {
         salvage->end_offset = (int64_t)MAX(salvage->control.checkpoint.offset,
                                            log_history_offset_after(history, commit_index));
     }

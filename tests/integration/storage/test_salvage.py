@@ -314,6 +314,23 @@ def test_a_tiered_partition_comes_from_the_archive_and_the_segments(make_cluster
     assert status == 1 and "kept" not in values and "local" in values and "the offsets 1 to " in words and lost.name in words
 
 
+def test_the_archive_cuts_no_transaction_of_the_segments(make_cluster, tmp_path):
+    url = f"file://{tmp_path}/archive"
+    cluster = make_cluster(size=1, tls=False, archive_url=url, retention_check_ms=100, transaction_topic_partitions=1).start()
+    brokers = Brokers.of(cluster)
+    create_topic(brokers, "t", configs=TIERED)
+    cluster.tool("produce", "t", "-v", "archived")
+    wait_for_eviction(cluster, "archived")
+    cluster.tool("topic", "configure", "t", "local.retention.ms=1d", "segment.ms=1d")
+    producer = Producer(brokers, "one").init()
+    for value in "debit", "credit":
+        producer.send("t", [value])
+    succeed(producer.try_end(True))
+    wait_for(lambda: brokers.end_offset("t") == 4, "the marker")
+    assert cluster.brokers[1].stop() == 0
+    assert values_of(cluster.tool("salvage", folder_of(cluster), "--from", 2, "--archive", url).stdout) == ["debit", "credit"]
+
+
 def test_a_tiered_mirror_comes_from_the_archive_too(make_cluster, tmp_path):
     """Its snapshot has a section before the list of objects."""
     url = f"file://{tmp_path}/archive"
