@@ -276,7 +276,10 @@ static bool follow_votes(const struct census *census, uint32_t chosen,
         return step_to(step, chosen, MEMBER_VOTER);
     }
     if (census->leaving_voter != 0) {
-        return remove_voter(view, census->leaving_voter, metadata, step);
+        /* A successor often lacks just the newest entry, such as the order to leave.  Without the
+         * leaving voter, a group of three would survive no failure until that promotion. */
+        bool awaits_successor = chosen != 0 && census->voter_count < census->wanted;
+        return !awaits_successor && remove_voter(view, census->leaving_voter, metadata, step);
     }
     uint32_t spare = census->dead_voter != 0 ? census->dead_voter : census->spare_voter;
     return census->voter_count + census->dead_count > census->wanted && spare != 0 &&

@@ -10,7 +10,8 @@
  *    An even number of voters would tolerate no further failure.
  *  - The voters are spread over racks.  Three vote if that makes them survive any rack, and five
  * would not.
- *  - A voter of a crowded rack, or one that stays down, is replaced: the new one is promoted first.
+ *  - A voter that leaves, stays down or is in a crowded rack is replaced: the new one is promoted
+ *    first.
  *  - A voter that lost its disk is removed, and comes back as a learner like any other broker.
  *  - No voter is added or removed when the resulting voters would have no majority that responds.
  *

@@ -237,6 +237,34 @@ static void test_a_leaving_leader_transfers_its_leadership(void **state)
     cluster_metadata_free(world.metadata);
 }
 
+static void test_a_leaving_voter_keeps_its_vote_until_its_successor_has_one(void **state)
+{
+    (void)state;
+    struct world world = world_new(4);
+    settle(&world);
+    member(&world, 4)->match_index = 9; /* the learner still lacks the order to leave */
+    leave(&world, 2);
+    assert_false(step(&world, 0));
+    member(&world, 4)->match_index = 10;
+    while (step(&world, 0)) {
+        assert_true(voters(&world) >= 3);
+    }
+    assert_false(member(&world, 2)->is_voter);
+    cluster_metadata_free(world.metadata);
+}
+
+static void test_a_leaving_voter_waits_for_no_successor_that_is_down(void **state)
+{
+    (void)state;
+    struct world world = world_new(4);
+    settle(&world);
+    member(&world, 4)->is_active = false;
+    leave(&world, 2);
+    settle(&world);
+    assert_false(member(&world, 2)->is_voter);
+    cluster_metadata_free(world.metadata);
+}
+
 static void test_a_change_leaves_a_majority_that_answers(void **state)
 {
     (void)state;
@@ -426,6 +454,8 @@ int main(void)
         cmocka_unit_test(test_a_withdrawn_replica_is_kept_out),
         cmocka_unit_test(test_an_even_number_of_voters_does_not_last),
         cmocka_unit_test(test_a_leaving_leader_transfers_its_leadership),
+        cmocka_unit_test(test_a_leaving_voter_keeps_its_vote_until_its_successor_has_one),
+        cmocka_unit_test(test_a_leaving_voter_waits_for_no_successor_that_is_down),
         cmocka_unit_test(test_a_change_leaves_a_majority_that_answers),
         cmocka_unit_test(test_a_lost_disk_costs_the_vote_until_the_replica_is_filled),
         cmocka_unit_test(test_a_broker_waits_for_the_vote_that_it_will_get),
