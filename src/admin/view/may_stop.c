@@ -60,14 +60,15 @@ static bool keeps_up(const struct cluster_view *view, const struct view_partitio
            !misses_replica(group, broker, stopping);
 }
 
+/* newcomer: a broker that is yet to become the second or third voter; 0: none. */
 static void count_group(const struct cluster_view *view, const struct view_partition *group,
-                        struct dependants *all)
+                        uint32_t newcomer, struct dependants *all)
 {
     for (uint32_t i = 0; i < group->replica_count; i++) {
         const struct view_broker *broker = view_broker(view, group->replicas[i].broker_id);
         uint32_t voters = 0;
         uint32_t left = 0;
-        uint32_t awaited = 0;
+        uint32_t awaited = newcomer;
         for (uint32_t j = 0; j < group->replica_count; j++) {
             const struct view_replica *other = &group->replicas[j];
             bool stands_in = j != i && group->leader != 0 && keeps_up(view, group, other, i);
@@ -77,13 +78,42 @@ static void count_group(const struct cluster_view *view, const struct view_parti
         }
         if (broker != NULL && votes(&group->replicas[i])) {
             int64_t needed = MAX(voters / 2 + 1, group->in_sync_min);
-            bool waits = voters >= 3 && left < MIN(needed, voters - 1);
+            bool waits = newcomer != 0 || (voters >= 3 && left < MIN(needed, voters - 1));
             struct dependants *found = &all[broker - view->brokers];
-            found->unreplicated += needed >= voters;
+            found->unreplicated += newcomer == 0 && needed >= voters;
             found->waiting += waits;
             found->awaited_broker = waits ? awaited : found->awaited_broker;
         }
     }
+}
+
+static bool has_replica_on(const struct view_partition *group, uint32_t broker_id)
+{
+    for (uint32_t i = 0; i < group->replica_count; i++) {
+        if (group->replicas[i].broker_id == broker_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns a broker whose vote the controller group lacks to survive a stop, or 0.  The view lists
+ * only the voters of that group.  They can be one or two among three brokers, just after a cluster
+ * has grown or while a new disk is filled.  Then waiting helps, unlike with two replicas. */
+static uint32_t awaited_controller(const struct cluster_view *view)
+{
+    const struct view_partition *group = &view->controller_group;
+    uint32_t staying = 0;
+    uint32_t awaited = 0;
+    for (size_t i = 0; i < view->broker_count; i++) {
+        const struct view_broker *broker = &view->brokers[i];
+        staying += !broker->is_leaving;
+        if (!broker->is_leaving && !has_replica_on(group, broker->id) &&
+            (awaited == 0 || !broker->is_live)) {
+            awaited = broker->id;
+        }
+    }
+    return group->replica_count < 3 && staying >= 3 ? awaited : 0;
 }
 
 static json_t *reason_of(const struct dependants *found)
@@ -104,11 +134,11 @@ void may_stop_judge(const struct cluster_view *view, json_t *document)
 {
     struct dependants *all = memory_allocate_zeroed(view->broker_count * sizeof *all);
     json_t *rows = json_array();
-    count_group(view, &view->controller_group, all);
+    count_group(view, &view->controller_group, awaited_controller(view), all);
     for (size_t i = 0; i < view->topic_count; i++) {
         const struct view_topic *topic = &view->topics[i];
         for (uint32_t j = 0; j < topic->partition_count; j++) {
-            count_group(view, &topic->partitions[j], all);
+            count_group(view, &topic->partitions[j], 0, all);
         }
     }
     for (size_t i = 0; i < view->broker_count; i++) {

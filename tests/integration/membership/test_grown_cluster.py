@@ -54,6 +54,17 @@ def check_refusal_at_start(broker):
     assert not broker.log_has("Connected to broker")
 
 
+def test_the_founder_may_stop_only_when_the_others_have_their_votes(make_cluster):
+    cluster = found(make_cluster(tls=False))
+    first, *others = cluster.brokers.values()
+    for broker in others:
+        broker.start()
+    cluster.wait_until_ready()
+    cluster.tool("cluster", "may-stop", 1, "--allow-unreplicated", "--wait", "1m")
+    first.kill()
+    assert cluster.controller() in others
+
+
 @with_every_id
 def test_a_second_cluster_does_not_merge_with_the_first(make_cluster, config):
     cluster = grow(found(make_cluster(tls=False, **config)))
