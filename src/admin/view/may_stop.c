@@ -97,9 +97,9 @@ static bool has_replica_on(const struct view_partition *group, uint32_t broker_i
     return false;
 }
 
-/* Returns a broker whose vote the controller group lacks to survive a stop, or 0.  The view lists
- * only the voters of that group.  They can be one or two among three brokers, just after a cluster
- * has grown or while a new disk is filled.  Then waiting helps, unlike with two replicas. */
+/* Returns a broker whose vote the controller group lacks to survive a stop, or 0.  With three or
+ * more staying brokers, the group grows to three voters once enough of them run.  So fewer voters
+ * are a reason to wait, as in a cluster that has just grown or that is filling a new disk. */
 static uint32_t awaited_controller(const struct cluster_view *view)
 {
     const struct view_partition *group = &view->controller_group;

@@ -229,8 +229,9 @@ static uint32_t find_candidate(const struct census *census)
     return is_welcome ? best : 0;
 }
 
-/* Returns the broker that is to get a vote next, or 0. */
-static uint32_t choose_voter(const struct census *census)
+/* Returns the broker that is to get a vote next, or 0.  Two promotions that belong together begin
+ * only when the second learner has caught up; looks_ahead assumes that it has. */
+static uint32_t choose_voter(const struct census *census, bool looks_ahead)
 {
     uint32_t all = census->voter_count + census->dead_count;
     uint32_t candidate = all <= census->wanted ? find_candidate(census) : 0;
@@ -250,8 +251,9 @@ static uint32_t choose_voter(const struct census *census)
     after.voters[after.voter_count++] = candidate;
     uint32_t second = find_candidate(&after);
     const struct replica_member_view *learner = NULL;
-    bool follows = second != 0 && (member_role_of(census->view, second, &learner) == MEMBER_NONE ||
-                                   is_promotable(census->metadata, census->view, learner));
+    bool follows = second != 0 &&
+                   (looks_ahead || member_role_of(census->view, second, &learner) == MEMBER_NONE ||
+                    is_promotable(census->metadata, census->view, learner));
     return follows ? candidate : 0;
 }
 
@@ -278,7 +280,8 @@ static bool follow_votes(const struct census *census, uint32_t chosen,
     if (census->leaving_voter != 0) {
         /* A successor often lacks just the newest entry, such as the order to leave.  Without the
          * leaving voter, a group of three would survive no failure until that promotion. */
-        bool awaits_successor = chosen != 0 && census->voter_count < census->wanted;
+        bool awaits_successor =
+            census->voter_count < census->wanted && choose_voter(census, true) != 0;
         return !awaits_successor && remove_voter(view, census->leaving_voter, metadata, step);
     }
     uint32_t spare = census->dead_voter != 0 ? census->dead_voter : census->spare_voter;
@@ -308,7 +311,7 @@ bool controller_members_next(const struct cluster_metadata *metadata,
     }
     struct census census = {.metadata = metadata, .view = view, .news = news};
     take_census(&census);
-    uint32_t chosen = choose_voter(&census);
+    uint32_t chosen = choose_voter(&census, false);
     uint32_t newcomer = member_role_of(view, chosen, NULL) == MEMBER_NONE ? chosen : 0;
     return follow_brokers(metadata, view, withdrawn, newcomer, step) ||
            follow_votes(&census, chosen, step);

@@ -11,7 +11,7 @@
  *  - The voters are spread over racks.  Three vote if that makes them survive any rack, and five
  * would not.
  *  - A voter that leaves, stays down or is in a crowded rack is replaced: the new one is promoted
- *    first.
+ *    first.  A leaving voter waits for a successor that lags, but not for one that is down.
  *  - A voter that lost its disk is removed, and comes back as a learner like any other broker.
  *  - No voter is added or removed when the resulting voters would have no majority that responds.
  *

@@ -253,6 +253,26 @@ static void test_a_leaving_voter_keeps_its_vote_until_its_successor_has_one(void
     cluster_metadata_free(world.metadata);
 }
 
+static void test_two_leaving_voters_wait_for_two_successors(void **state)
+{
+    (void)state;
+    struct world world = world_new(7);
+    settle(&world);
+    member(&world, 6)->match_index = 9;
+    member(&world, 7)->match_index = 9;
+    leave(&world, 2);
+    leave(&world, 3);
+    assert_false(step(&world, 0));
+    member(&world, 6)->match_index = 10;
+    assert_false(step(&world, 0));
+    member(&world, 7)->match_index = 10;
+    while (step(&world, 0)) {
+        assert_true(voters(&world) >= 5);
+    }
+    assert_false(member(&world, 2)->is_voter || member(&world, 3)->is_voter);
+    cluster_metadata_free(world.metadata);
+}
+
 static void test_a_leaving_voter_waits_for_no_successor_that_is_down(void **state)
 {
     (void)state;
@@ -455,6 +475,7 @@ int main(void)
         cmocka_unit_test(test_an_even_number_of_voters_does_not_last),
         cmocka_unit_test(test_a_leaving_leader_transfers_its_leadership),
         cmocka_unit_test(test_a_leaving_voter_keeps_its_vote_until_its_successor_has_one),
+        cmocka_unit_test(test_two_leaving_voters_wait_for_two_successors),
         cmocka_unit_test(test_a_leaving_voter_waits_for_no_successor_that_is_down),
         cmocka_unit_test(test_a_change_leaves_a_majority_that_answers),
         cmocka_unit_test(test_a_lost_disk_costs_the_vote_until_the_replica_is_filled),
