@@ -329,7 +329,8 @@ def test_the_good_one_of_two_copies_takes_over_from_a_leader_with_a_damaged_batc
 
 @pytest.mark.slow
 def test_a_partition_without_a_whole_replica_is_rebuilt_as_the_manual_says(make_cluster):
-    cluster = make_cluster(tls=False, scrub_bytes_per_second=0).start()
+    # Only the refill may find the damage: a leader that knows of it lets broker 3 keep its copy.
+    cluster = make_cluster(tls=False, scrub_bytes_per_second=0, compaction_check_ms=3_600_000).start()
     wait_for_level(cluster, NEWEST)
     first, third = cluster.brokers[1], cluster.brokers[3]
     cluster.tool("topic", "create", "pair", "-p", 1, "-r", 3, "-c", "cleanup.policy=compact", "-c", "segment.ms=1")
@@ -345,7 +346,9 @@ def test_a_partition_without_a_whole_replica_is_rebuilt_as_the_manual_says(make_
     flip_a_byte(segment, segment.read_bytes().index(b"precious"))
     (third.directory / "meta").unlink()
     third.start()
-    recover_pair(cluster)
+    # A leader that has outlasted the restart needs no recovery, but cannot fill broker 3 and make it ready.
+    wait_for(lambda: recover(cluster, 1, "", "--newest-copy", "--yes", check=False).returncode == 0 or
+             first.log_has("Broker 3 becomes a learner of group 1001"), "the recovery")
     wait_for(lambda: "No refill" in cluster.tool("cluster", "health", check=False).stdout, "the advice")
     cluster.tool("produce", "pair", "-k", "a", "-v", "after")
 
