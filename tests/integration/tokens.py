@@ -113,6 +113,7 @@ class TokenServer(http.server.ThreadingHTTPServer):
     def __init__(self, *keys, clients=None, tls=None):
         super().__init__(("127.0.0.1", 0), Handler)
         self.keys = list(keys)
+        jwks(*keys)  # generates the keys now: on a busy machine that can outlast the broker's patience for a download
         self.clients = clients or {}
         self.raw_answer = None  # replaces the whole answer with the keys
         self.downloads = 0
