@@ -35,6 +35,11 @@ def filled(make_cluster, *options):
     return cluster
 
 
+def wait_for_checkpoint(cluster):
+    """A new replica enters the commit checkpoint a moment late.  After an earlier kill, salvage cannot tell where its log ends."""
+    wait_for(lambda: salvage(cluster)[0] == 0, "the replica's entry in the commit checkpoint")
+
+
 def batch_positions(content):
     positions = [0]
     while positions[-1] < len(content):
@@ -119,6 +124,7 @@ def test_an_end_that_is_lost_after_a_crash_is_named(make_cluster):
 
 def test_a_replica_outside_its_data_directory_is_not_called_whole(make_cluster):
     cluster = filled(make_cluster)
+    wait_for_checkpoint(cluster)
     cluster.brokers[1].kill()
     groups = folder_of(cluster).parent
     groups.symlink_to(groups.rename(cluster.directory / "disk"))
@@ -234,6 +240,7 @@ def test_records_that_are_only_in_the_write_ahead_stream_are_printed(make_cluste
     cluster = make_cluster(size=1, tls=False, shards=1).start()
     broker, brokers = cluster.brokers[1], Brokers.of(cluster)
     create_topic(brokers, "t", partitions=32)
+    wait_for_checkpoint(cluster)
     sent = []
 
     def crashes_before_the_segment_is_written():
@@ -246,7 +253,8 @@ def test_records_that_are_only_in_the_write_ahead_stream_are_printed(make_cluste
             succeed(first_error(answer))
         broker.kill()
         before = {path: path.read_bytes() for path in broker.directory.rglob("*") if path.is_file()}
-        assert salvage(cluster)[:2] == (0, sent)
+        status, values, words = salvage(cluster)
+        assert (status, values) == (0, sent), words
         assert before == {path: path.read_bytes() for path in broker.directory.rglob("*") if path.is_file()}
         is_deferred = not any(sent[-1].encode() in path.read_bytes() for path in folder_of(cluster).glob("*.log"))
         cluster.start()
