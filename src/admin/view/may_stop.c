@@ -87,16 +87,6 @@ static void count_group(const struct cluster_view *view, const struct view_parti
     }
 }
 
-static bool has_replica_on(const struct view_partition *group, uint32_t broker_id)
-{
-    for (uint32_t i = 0; i < group->replica_count; i++) {
-        if (group->replicas[i].broker_id == broker_id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns a broker whose vote the controller group lacks to survive a stop, or 0.  With three or
  * more staying brokers, the group grows to three voters once enough of them run.  So fewer voters
  * are a reason to wait, as in a cluster that has just grown or that is filling a new disk. */
@@ -108,7 +98,7 @@ static uint32_t awaited_controller(const struct cluster_view *view)
     for (size_t i = 0; i < view->broker_count; i++) {
         const struct view_broker *broker = &view->brokers[i];
         staying += !broker->is_leaving;
-        if (!broker->is_leaving && !has_replica_on(group, broker->id) &&
+        if (!broker->is_leaving && view_replica(group, broker->id) == NULL &&
             (awaited == 0 || !broker->is_live)) {
             awaited = broker->id;
         }

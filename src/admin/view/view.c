@@ -120,7 +120,7 @@ const struct view_group *view_queue(const struct cluster_view *view, const char 
                    text_compare_first);
 }
 
-static struct view_replica *replica_on(const struct view_partition *partition, uint32_t broker_id)
+struct view_replica *view_replica(const struct view_partition *partition, uint32_t broker_id)
 {
     for (uint32_t i = 0; partition != NULL && i < partition->replica_count; i++) {
         if (partition->replicas[i].broker_id == broker_id) {
@@ -136,7 +136,7 @@ static void take_replica(struct cluster_view *view, struct view_broker *broker,
                          const struct survey_broker_response_replica *reported)
 {
     struct view_replica *replica =
-        replica_on(map_get(&view->partitions, (uint64_t)reported->raft_group_id), broker->id);
+        view_replica(map_get(&view->partitions, (uint64_t)reported->raft_group_id), broker->id);
     add_known(&broker->size_bytes, reported->size_bytes);
     if (replica != NULL && reported->start_offset >= 0 && reported->end_offset >= 0 &&
         reported->records_in >= 0 && reported->bytes_in >= 0 && reported->bytes_out >= 0) {
@@ -262,7 +262,7 @@ static void sum_partition(struct cluster_view *view, struct view_partition *part
     for (uint32_t i = 0; i < partition->replica_count; i++) {
         const struct view_replica *replica = &partition->replicas[i];
         if (replica->reported != NULL) {
-            sum_replica(view, partition, replica, replica_on(before, replica->broker_id));
+            sum_replica(view, partition, replica, view_replica(before, replica->broker_id));
         }
     }
     struct view_broker *leader = view_broker(view, partition->leader);

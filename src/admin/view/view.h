@@ -257,6 +257,7 @@ void view_sum(struct cluster_view *view, const struct cluster_view *before);
 
 /* Each returns NULL when the view has no such thing. */
 struct view_broker *view_broker(const struct cluster_view *view, uint32_t id);
+struct view_replica *view_replica(const struct view_partition *partition, uint32_t broker_id);
 const struct view_topic *view_topic(const struct cluster_view *view, const char *name);
 const struct view_group *view_group(const struct cluster_view *view, const char *name);
 const struct view_group *view_queue(const struct cluster_view *view, const char *name);
