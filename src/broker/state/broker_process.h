@@ -51,6 +51,7 @@ struct broker {
     struct shared_limit memory[MEMORY_USE_COUNT];
     struct log_disk_costs disk_costs;
     _Atomic uint32_t fetch_session_count;
+    _Atomic uint64_t share_sessions_opened;
     _Atomic uint64_t learner_due_ns; /* of catch_up_bytes_per_second (replica.h) */
     struct budget request_pool;      /* for the requests of all clients */
     struct io_store *store;          /* NULL: no archive_url */

@@ -96,12 +96,11 @@ struct broker_shard {
     struct list due_fetches;        /* parts of fetches to read again at the end of this turn */
     uint64_t fetch_pass;            /* numbers the readings of such parts */
     struct time_auditor *time_auditor;
-    struct list record_reads;        /* reads that have exceeded the budget of a turn */
-    size_t record_read_budget_bytes; /* left in this turn */
-    struct share_shard *shares;      /* NULL until it has led a share-partition */
-    struct map share_sessions;       /* opened by connections of this shard (share_session.h) */
-    struct list share_visits;        /* requests that may acquire records for a session */
-    uint64_t share_sessions_opened;
+    struct list record_reads;          /* reads that have exceeded the budget of a turn */
+    size_t record_read_budget_bytes;   /* left in this turn */
+    struct share_shard *shares;        /* NULL until it has led a share-partition */
+    struct map share_sessions;         /* opened by connections of this shard (share_session.h) */
+    struct list share_visits;          /* requests that may acquire records for a session */
     struct remote_cache *remote_cache; /* NULL until it has read from the archive */
     struct list delayed_operations;
     size_t retention_position; /* in partitions */

@@ -186,6 +186,21 @@ def test_a_session_that_moves_between_shards_keeps_the_records_of_its_waiting_fe
         assert worker.acknowledge((offset, offset, ACCEPT)) == 0
 
 
+def test_a_member_that_opens_two_sessions_at_once_keeps_one(make_cluster):
+    cluster = make_cluster(size=1, tls=False, **KEYS).start()
+    queue = Queue(Brokers.of(cluster), "jobs")
+    worker = queue.worker()
+    clients = [queue.worker().client for _ in range(4)]
+    broker = cluster.brokers[1]
+    for number in range(100):
+        broker.pause()  # so that its shards read the requests at the same time
+        for client in clients:
+            client.post("share_fetch", 2, group_id=queue.name, member_id=f"member-{number}", topics=worker.topics([]), share_session_epoch=0, max_records=0)
+        broker.process.send_signal(signal.SIGCONT)
+        assert [client.take("share_fetch", 2)["error_code"] for client in clients] == [0] * 4
+    wait_for(lambda: broker.metric("flotilla_share_sessions") == 100, "one session for each member")
+
+
 def test_a_session_that_is_opened_again_keeps_its_records_and_leaves_its_old_connection(make_cluster):
     cluster = make_cluster(size=1, tls=False, share_sessions_max=1, **KEYS).start()
     queue = Queue(Brokers.of(cluster), "jobs", share_record_lock_duration_ms=60000)

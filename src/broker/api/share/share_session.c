@@ -9,7 +9,7 @@
 #include "broker/connection/client.h"
 #include "broker/connection/connection.h"
 #include "broker/share/share_fetch.h"
-#include "broker/state/broker_shard.h"
+#include "broker/state/broker_process.h"
 
 #include <string.h>
 
@@ -20,8 +20,9 @@ struct share_session {
     struct connection_attachment attachment; /* to the connection that has opened the session */
     struct broker_shard *shard;
     struct wire_string group_id; /* the end of the key */
-    uint64_t owner;
-    int32_t epoch; /* of the next request */
+    uint64_t number;             /* counts the sessions that the broker has opened */
+    uint64_t owner;              /* the number of the first session whose records it has */
+    int32_t epoch;               /* of the next request */
     uint32_t place_count;
     struct share_place *places; /* ascending */
     size_t key_bytes;
@@ -32,6 +33,12 @@ struct release {
     uint64_t owner;
     int32_t group_id_length; /* at the end of the key */
     int32_t key_length;
+    char key[];
+};
+
+struct opening {
+    uint64_t number;
+    size_t key_bytes;
     char key[];
 };
 
@@ -227,6 +234,33 @@ static bool has_room(const struct broker_shard *shard)
     return count < shard->config->share_sessions_max;
 }
 
+static void end_older_session(struct broker_shard *shard, const void *data)
+{
+    const struct opening *opening = data;
+    struct share_session *session =
+        map_get_bytes(&shard->share_sessions, opening->key, opening->key_bytes);
+    if (session != NULL && session->number < opening->number) {
+        end_session(&session->attachment);
+    }
+}
+
+/* Two requests of one member may search the shards at the same time, and each open a session on its
+ * own shard.  The later one ends the earlier one. */
+static void announce(const struct share_session *session)
+{
+    struct broker_shard *shard = session->shard;
+    size_t bytes = sizeof(struct opening) + session->key_bytes;
+    struct opening *opening = memory_allocate(bytes);
+    *opening = (struct opening){session->number, session->key_bytes};
+    memcpy(opening->key, session->key, session->key_bytes);
+    for (uint32_t to = 0; to < shard_count(shard->shard) && !shard->is_closing; to++) {
+        if (to != broker_shard_id(shard)) {
+            shard_notify(shard, to, end_older_session, opening, bytes);
+        }
+    }
+    memory_free(opening);
+}
+
 static enum wire_error open_session(struct broker_shard *shard, struct share_visit *visit)
 {
     struct connection *connection = connection_of(visit->request);
@@ -238,8 +272,9 @@ static enum wire_error open_session(struct broker_shard *shard, struct share_vis
         return connection == NULL ? WIRE_ERROR_SHARE_SESSION_NOT_FOUND
                                   : WIRE_ERROR_SHARE_SESSION_LIMIT_REACHED;
     }
+    uint64_t number = ++shard->broker->share_sessions_opened;
     if (visit->owner == 0) {
-        visit->owner = ++shard->share_sessions_opened * SHARDS_MAX + broker_shard_id(shard);
+        visit->owner = number;
     }
     size_t key_bytes = (size_t)visit->key.length;
     struct share_session *session = memory_allocate(sizeof *session + key_bytes);
@@ -247,6 +282,7 @@ static enum wire_error open_session(struct broker_shard *shard, struct share_vis
         .attachment.closed = end_session,
         .shard = shard,
         .group_id = {session->key + key_bytes - visit->group_id.length, visit->group_id.length},
+        .number = number,
         .owner = visit->owner,
         .key_bytes = key_bytes,
     };
@@ -254,6 +290,7 @@ static enum wire_error open_session(struct broker_shard *shard, struct share_vis
     list_append(connection_attachments(connection), &session->attachment.node);
     map_put_bytes(&shard->share_sessions, session->key, key_bytes, session);
     counter_set(&shard->stats.share.sessions, shard->share_sessions.count);
+    announce(session);
     return advance(session, visit);
 }
 
