@@ -282,23 +282,33 @@ static uint32_t count_led_by(struct cluster_sim *sim, uint32_t host)
     return count;
 }
 
+/* Waits until the groups below group_id_end are led. */
+static bool elect_on_slow_disks(struct cluster_sim *sim, uint64_t group_id_end)
+{
+    sim->crowd_group_id_end = group_id_end;
+    if (!run_until(sim, SLOW_VOTES_NS, is_led_or_hung)) {
+        return stuck(sim, "slow-votes: groups on slow disks do not elect leaders");
+    }
+    return count_hung_disks(sim) == 0 ||
+           stuck(sim, "slow-votes: a broker takes its slow disk for one that hangs");
+}
+
 /* Kills one of many brokers with slow disks.  Hundreds of groups vote at once and must elect
  * leaders while the disks stay slow.  No broker may take its disk for a hung one: it would transfer
  * its leaderships and cause more votes. */
 static bool endure_slow_votes(struct cluster_sim *sim, uint32_t host)
 {
     uint32_t led = count_led_by(sim, host);
-    sim->crowd_group_id_end = cluster_next_group_id(rest_metadata(sim));
+    uint64_t group_id_end = cluster_next_group_id(rest_metadata(sim));
     sim_world_trace(sim->world, "broker %u leads %u partitions", host, led);
     set_all_syncs(sim, swarm_crowd_sync_ms(&sim->swarm, led) * MS);
     sim->stays_down[host] = true;
     sim_host_kill(sim->hosts[host]);
     uint64_t begin_ns = sim_world_now_ns(sim->world);
-    if (!run_until(sim, SLOW_VOTES_NS, is_led_or_hung)) {
-        return stuck(sim, "slow-votes: groups on slow disks do not elect leaders");
-    }
-    if (count_hung_disks(sim) > 0) {
-        return stuck(sim, "slow-votes: a broker takes its slow disk for one that hangs");
+    /* The groups that are created meanwhile get a time of their own, because they began later. */
+    if (!elect_on_slow_disks(sim, group_id_end) ||
+        !elect_on_slow_disks(sim, cluster_next_group_id(rest_metadata(sim)))) {
+        return false;
     }
     sim_world_trace(sim->world, "every group is led again after %lu ms",
                     (unsigned long)((sim_world_now_ns(sim->world) - begin_ns) / MS));

@@ -92,7 +92,7 @@ struct cluster_sim {
     struct sim_curator *curator;   /* NULL: no configs change and no records are deleted */
     struct sim_crew *crew;         /* NULL: no brokers join or leave */
     struct sim_delayer *delayer;   /* NULL: the world has no delay topic */
-    uint64_t crowd_group_id_end;   /* later groups are made on slow disks, which takes five syncs */
+    uint64_t crowd_group_id_end;   /* of the groups whose leaders are awaited on slow disks */
     struct sim_crowd *crowd;       /* NULL: no topic has hundreds of partitions */
     struct sim_keeper *keeper;     /* NULL: no group commits offsets of topics that come and go */
     struct sim_tiering *tiering;   /* NULL: the world has no bucket */
