@@ -255,6 +255,14 @@ static void insert_by_offset(struct list *list, struct produce_item *item)
     before->next = &item->node;
 }
 
+/* The flush of a damaged leader is not enough for acks=1.  Its log is about to be replaced, and it
+ * may be unable to send the batch to anyone, if a follower lacks the unreadable ones before it. */
+static bool is_flush_enough(const struct partition *partition, const struct produce_item *item)
+{
+    return request_of(item)->acks == 1 &&
+           !replica_group_is_damaged(partition->shard->replicas, partition->spec.raft_group_id);
+}
+
 /* Answers the item when its batch, which is in the log at item->base_offset, is as safe as acks
  * demands. */
 static void wait_until_safe(struct partition *partition, struct produce_item *item)
@@ -263,13 +271,13 @@ static void wait_until_safe(struct partition *partition, struct produce_item *it
     leave_list(item);
     uint64_t last = (uint64_t)item->last_offset;
     uint64_t high_watermark = replica_high_watermark(partition->group);
+    bool needs_only_flush = is_flush_enough(partition, item);
     bool is_safe = request_of(item)->acks == 0 || last < high_watermark ||
-                   (request_of(item)->acks == 1 && last < partition->saved_offset);
+                   (needs_only_flush && last < partition->saved_offset);
     if (is_safe) {
         complete_appended(partition, item);
     } else {
-        insert_by_offset(request_of(item)->acks == 1 ? &partition->saves : &partition->commits,
-                         item);
+        insert_by_offset(needs_only_flush ? &partition->saves : &partition->commits, item);
     }
 }
 

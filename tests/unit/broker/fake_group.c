@@ -470,6 +470,13 @@ struct log *replica_group_log(struct replica_group *group)
     return &group->log;
 }
 
+bool replica_group_is_damaged(struct replica_manager *manager, uint64_t raft_group_id)
+{
+    (void)manager;
+    (void)raft_group_id;
+    return false;
+}
+
 uint64_t replica_high_watermark(const struct replica_group *group)
 {
     return group->high_watermark;
