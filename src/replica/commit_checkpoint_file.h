@@ -28,6 +28,8 @@
 #include <stdint.h>
 
 #define COMMIT_CHECKPOINT_NAME "commit-checkpoint"
+/* A file in a replica that was moved aside, with its last entry.  `flotilla salvage` reads it. */
+#define COMMIT_CHECKPOINT_ASIDE_NAME "committed"
 #define COMMIT_CHECKPOINT_PAGE_BYTES 4096
 #define COMMIT_CHECKPOINT_ENTRY_BYTES 32
 #define COMMIT_CHECKPOINT_PAGE_ENTRIES                                                             \

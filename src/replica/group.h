@@ -87,7 +87,7 @@ struct replica_group {
     bool is_outdated;            /* such a log, which compaction may have overtaken */
     bool is_in_doubt;            /* joining with the log that it had as a voter */
     bool is_proof_taken;         /* the proof is being written into the group's record */
-    bool is_damaged;             /* RUNNING: a read met damage */
+    bool is_damaged;             /* RUNNING: a read met damage, in this run or an earlier one */
     bool is_apply_blocked;       /* a damaged read blocks the applier */
     bool is_closing;             /* a close waits or runs */
     bool is_closing_on_worker;   /* the close runs on the worker thread */

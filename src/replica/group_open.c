@@ -278,6 +278,8 @@ static void begin(void *item)
         open_log(open, path, open->is_bulk);
     }
     if (open->result == REPLICA_OK) {
+        open->was_damaged = replica_directory_was_damaged(open->manager->options.data_directory,
+                                                          open->record.raft_group_id);
         save_record(open);
     }
     io_file_release(open->record_file);

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "replica/manager.h"
 #include "replica/membership_codec.h"
+#include "replica/quarantine.h"
 
 #include <string.h>
 
@@ -291,6 +292,9 @@ static enum replica_result bring_to_life(struct replica_open *open)
     group->saved_term = open->found.term;
     group->submitted_term = open->found.term;
     replica_group_move(group, GROUP_RUNNING);
+    if (open->was_damaged) {
+        replica_group_still_damaged(group);
+    }
     replica_group_want_members(group);
     commit_checkpoint_attach(group, open->record.join);
     replica_group_touched(group);

@@ -227,6 +227,11 @@ struct replica_close *replica_close_new(struct replica_group *group)
     /* The turn calls the core of each group in these lists. */
     ensure(!list_is_linked(&group->dirty_node) && !list_is_linked(&group->due_node));
     commit_checkpoint_detach(group);
+    const struct commit_checkpoint_entry *entry =
+        commit_checkpoint_find(group->manager->checkpoint, group->id);
+    if (close->successor != NULL && entry != NULL) {
+        close->last_entry = *entry;
+    }
     raft_free(group->raft);
     group->raft = NULL;
     close->log = group->log;
@@ -323,9 +328,9 @@ static void run(void *item)
     if (close->is_delete && !is_hurried(close)) {
         set_aside(close);
     } else if (close->successor != NULL) {
-        close->result =
-            replica_directory_quarantine(close->manager->options.data_directory, close->successor,
-                                         &close->group->divergence, &close->quarantine_error);
+        close->result = replica_directory_quarantine(close->manager->options.data_directory,
+                                                     close->successor, &close->group->divergence,
+                                                     &close->last_entry, &close->quarantine_error);
     }
 }
 

@@ -186,6 +186,7 @@ struct replica_open {
     struct io_file *record_file;      /* a new record that is not synced yet, or NULL */
     int sync_result;                  /* of the record */
     struct replica_snapshot snapshot; /* envelope NULL: none */
+    bool was_damaged;                 /* an earlier run has found damage */
     char error[256];
 };
 
@@ -198,7 +199,8 @@ struct replica_close {
     struct replica_snapshot snapshot; /* envelope NULL: none to write */
     /* Record of the replica that takes this one's place, owned by the group; NULL: none. */
     struct replica_group_record *successor;
-    uint64_t hurry_from_ns; /* same as the manager's */
+    struct commit_checkpoint_entry last_entry; /* with a successor; zero: none */
+    uint64_t hurry_from_ns;                    /* same as the manager's */
     bool is_delete;
     bool is_aside; /* the directory was renamed and must be removed */
     enum replica_result result;

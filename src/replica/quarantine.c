@@ -6,17 +6,17 @@
  *
  * A damaged replica that runs remains a member.  Its votes and acknowledgements stay valid; only
  * some bytes cannot be read.  As a leader it transfers its leadership, so that followers and
- * clients get these bytes from another replica.
+ * clients get these bytes from another replica.  The empty file groups/<id>/damaged keeps the
+ * finding across a restart, after which the scrubber might need days to come to those bytes again.
  *
  * Nothing is deleted.  The directory is moved to groups/<id>.damaged-<n>, at most
  * REPLICA_DAMAGED_KEPT_MAX times for each group; after that an operator must remove one.  The empty
  * replica in its place must join, because the votes of the old one are unknown.  Its directory is
  * first made durable as groups/<id>.joining:
  *
- *     the crash came                   | the restart finds          | and does
- *     before the old one was moved     | <id>, perhaps <id>.joining | goes on with <id>; the next
- * try |                            | creates the other one again between the two renames          |
- * <id>.joining alone         | the second rename
+ *     the crash came          | the restart finds          | and does
+ *     before the first rename | <id>, perhaps <id>.joining | goes on with <id>
+ *     between the two renames | <id>.joining alone         | the second rename
  *
  * So no restart ever finds an empty replica that believes it may vote.
  *
@@ -29,6 +29,7 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
+#include "base/path.h"
 #include "base/trace.h"
 #include "replica/manager.h"
 
@@ -36,17 +37,78 @@
 #include <stdio.h>
 #include <string.h>
 
+#define DAMAGED_FILE "/damaged"
+
 /* ---- Damage ---- */
+
+struct damage_note {
+    struct io_work work;
+    struct replica_group *group;
+    char path[REPLICA_PATH_SIZE];
+    int result;
+};
+
+/* The file needs no sync: a power cut that undoes it is like one just before the damaged read. */
+static void write_note(struct io_work *work)
+{
+    struct damage_note *note = container_of(work, struct damage_note, work);
+    struct io_file *file = NULL;
+    note->result = io_file_open(&file, note->path, IO_OPEN_CREATE);
+    io_file_release(file);
+}
+
+static void note_written(struct io_work *work)
+{
+    struct damage_note *note = container_of(work, struct damage_note, work);
+    struct replica_group *group = note->group;
+    if (note->result < 0) {
+        trace_warn("group %llu: a restart will forget its damage, because %s could not be made: %s",
+                   (unsigned long long)group->id, note->path, strerror(-note->result));
+    }
+    memory_free(note);
+    group->manager->works--;
+    replica_group_unhold(group);
+}
+
+static void remember_damage(struct replica_group *group)
+{
+    struct damage_note *note = memory_allocate_zeroed(sizeof *note);
+    note->work = (struct io_work){.run = write_note, .done = note_written};
+    list_node_init(&note->work.node);
+    note->group = group;
+    replica_group_path(group->manager->options.data_directory, group->id, DAMAGED_FILE, note->path);
+    replica_group_hold(group);
+    group->manager->works++;
+    io_work_submit(group->manager->loop, &note->work);
+}
+
+bool replica_directory_was_damaged(const char *data_directory, uint64_t raft_group_id)
+{
+    char path[REPLICA_PATH_SIZE];
+    return io_path_exists(replica_group_path(data_directory, raft_group_id, DAMAGED_FILE, path));
+}
+
+static void set_damaged(struct replica_group *group, const char *reason)
+{
+    require(group->state == GROUP_RUNNING && !group->is_damaged);
+    group->is_damaged = true;
+    counter_add(&group->manager->stats.groups_damaged, 1);
+    trace_error("group %llu: its data on this broker is damaged: %s", (unsigned long long)group->id,
+                reason);
+}
+
+void replica_group_still_damaged(struct replica_group *group)
+{
+    set_damaged(group, "an earlier run found that, and left the file \"damaged\" in its directory");
+}
 
 void replica_group_damaged(struct replica_group *group, const char *reason)
 {
     require(group->state == GROUP_RUNNING);
     counter_add(&group->manager->stats.corrupt_reads, 1);
     if (!group->is_damaged) {
-        group->is_damaged = true;
-        counter_add(&group->manager->stats.groups_damaged, 1);
-        trace_error("group %llu: its data on this broker is damaged: %s",
-                    (unsigned long long)group->id, reason);
+        set_damaged(group, reason);
+        remember_damage(group);
     }
     if (raft_role(group->raft) == RAFT_LEADER) {
         /* The transfer fails when no other voter is connected; the next damaged read tries again.
@@ -184,9 +246,22 @@ static bool is_foreign(const char *data_directory, const struct replica_group_re
                                    record->raft_group_id);
 }
 
+/* The successor takes over the entry in the commit checkpoint.  A failure here stops no repair,
+ * because the directory itself may be what is damaged. */
+static void keep_entry(const char *aside, const struct commit_checkpoint_entry *entry)
+{
+    char path[PATH_BYTES_MAX];
+    uint8_t bytes[COMMIT_CHECKPOINT_ENTRY_BYTES];
+    if (entry->raft_group_id != 0 && path_join(path, aside, COMMIT_CHECKPOINT_ASIDE_NAME)) {
+        commit_checkpoint_entry_encode(entry, bytes);
+        (void)io_path_replace(path, bytes, sizeof bytes);
+    }
+}
+
 enum replica_result replica_directory_quarantine(const char *data_directory,
                                                  const struct replica_group_record *record,
                                                  const struct replica_divergence *divergence,
+                                                 const struct commit_checkpoint_entry *last_entry,
                                                  int *disk_error)
 {
     require(record->join && record->raft_group_id != 0);
@@ -221,6 +296,7 @@ enum replica_result replica_directory_quarantine(const char *data_directory,
         return REPLICA_DISK_FAILED;
     }
     if (is_there) {
+        keep_entry(aside, last_entry);
         trace_warn("group %llu: its directory is now %s; an empty replica joins in its place",
                    raft_group_id, aside);
     }

@@ -9,10 +9,13 @@ import time
 import confluent_kafka
 import pytest
 
+from admin.test_health_of_configs import problems
 from cluster import wait_for
 from disk import Disk
 from load import Load, check, read_all
+from messages import batch
 from operating import create_on, fitness
+from transactional import Brokers, first_error
 
 pytestmark = pytest.mark.real_disk
 
@@ -509,6 +512,45 @@ def test_damaged_records_are_not_sent_to_a_consumer(make_cluster):
     wait_for(lambda: put_aside(directory), "the damaged directory is moved aside")
     is_whole_again(cluster, "load", leader)
     check(cluster, load)
+
+
+def test_a_damaged_leader_that_cannot_commit_does_not_acknowledge_acks_1(make_cluster):
+    cluster = make_cluster(scrub_bytes_per_second=0, leader_balance="false", election_ms=5000, memory_budget_bytes=64 << 20, tls=False).start()
+    cluster.create_topic("load", config="segment.bytes=20000")
+    leader = cluster.leader_of("load")
+    lagging, current = (broker for broker in cluster.brokers.values() if broker is not leader)
+    directory = group_directory(leader, "load")
+
+    def produce():
+        return first_error(Brokers.of(cluster, retriable=()).ask_port(leader.kafka_port, "produce", 9, acks=1, timeout_ms=7000, topic_data=[
+            {"name": "load", "partition_data": [{"index": 0, "records": batch(["x" * 500_000])}]}]))
+
+    kill(lagging)
+    wait_for(lambda: produce() == 0 and len(segments(directory)) > 40, "more segments than memory holds")
+    kill(current)
+    flip_a_byte(segments(directory)[1], 1000)
+    lagging.start()
+    leader.wait_for_log("entries for a follower cannot be read")
+    assert produce() != 0  # its timeout outlasts the failing transfer of leadership, during which batches wait
+
+
+def test_a_restart_does_not_forget_damage(make_cluster):
+    cluster = make_cluster(size=1, tls=False, scrub_interval_ms=1000).start()
+    broker = cluster.brokers[1]
+    filled_topic(cluster, "load", "segment.bytes=20000")
+    directory = group_directory(broker, "load")
+    whole = (directory / "group").read_bytes()
+    flip_a_byte(directory / "group", 10)
+    broker.wait_for_log("scrubbing found damage")
+    stop(broker)
+    (directory / "group").write_bytes(whole)  # stands for bytes that no read meets soon
+    cluster.start()
+    wait_for(lambda: "replica_damaged" in problems(cluster), "the alarm")
+    stop(broker)
+    (directory / "damaged").unlink()
+    cluster.start()
+    cluster.leader_of("load")
+    assert "replica_damaged" not in problems(cluster)
 
 
 def test_a_damaged_snapshot_is_written_again(make_cluster):
