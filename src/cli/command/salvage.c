@@ -37,8 +37,11 @@ static bool read_kept(const struct tool_options *options, struct salvage *salvag
 
 static int print_records(struct salvage *salvage, struct io_store *store)
 {
+    list_init(&salvage->early_batches);
+    map_init(&salvage->newest_early);
     salvage_print_archive(salvage, store);
     salvage_print_segments(salvage);
+    salvage_drop_early_batches(salvage);
     for (size_t i = 0; i < salvage->kept_count; i++) {
         salvage_doubt(salvage, "--keep %lld: no undecided transaction begins there",
                       (long long)salvage->kept[i]);

@@ -13,10 +13,20 @@
 
 #include "archive/key.h"
 #include "archive/list.h"
+#include "base/list.h"
+#include "base/map.h"
 #include "cli/tool/tool.h"
 #include "io/store.h"
 #include "log/control_log.h"
 #include "log/wal/wal_format.h"
+
+/* An archived batch below from_offset, of a transaction whose marker has not been read yet. */
+struct early_batch {
+    struct list_node node;
+    struct early_batch *previous; /* of its transaction */
+    struct wire_batch head;
+    uint8_t data[];
+};
 
 struct salvage {
     const char *given_path;
@@ -26,6 +36,7 @@ struct salvage {
     int64_t *kept;         /* the offsets of --keep that have matched no transaction yet */
     size_t kept_count;
 
+    int64_t first_offset;   /* of the partition: below it all records are deleted */
     int64_t start_offset;   /* below it the segments hold only deleted or archived records */
     int64_t end_offset;     /* the log had reached at least this offset */
     int64_t *segment_bases; /* of the segment files, ascending */
@@ -40,7 +51,12 @@ struct salvage {
     bool is_control_log_lost; /* wholly or from some place on */
     struct archive_folder folder;
     bool is_folder_lost; /* with the file `group` */
-    bool is_incomplete;  /* salvage_doubt() was called */
+
+    struct list early_batches; /* ascending */
+    struct map newest_early;   /* by producer id + 1 */
+    long long early_count;     /* of the printed records below from_offset */
+    bool skips_archive;        /* some records are only there, and --archive was not given */
+    bool is_incomplete;        /* salvage_doubt() was called */
 };
 
 /* Says what may be missing or wrong in the output, which makes the exit status 1. */
@@ -52,7 +68,7 @@ bool salvage_read_replica(struct salvage *salvage);
 void salvage_free(struct salvage *salvage);
 
 /* Reads what the data directory knows of groups/<id>: fills extents, and returns the commit index.
- * A directory that was moved aside gets neither, because they belong to its successor. */
+ * A directory that was moved aside has no extents, and holds its commit index itself. */
 uint64_t salvage_read_data_directory(struct salvage *salvage);
 void salvage_drop_extents(struct salvage *salvage);
 /* Maps a segment, or for WAL_CONTROL_LOG the control log, as the broker's next start would find it:
@@ -62,9 +78,11 @@ const uint8_t *salvage_map_file(struct salvage *salvage, uint64_t segment_base, 
 /* Returns the number of such pages so far. */
 int salvage_unreadable_pages(void);
 
-/* Prints the archived records, and raises start_offset behind them.  Without a store it only says
+/* Prints the archived records, and raises start_offset behind them.  If they end before
+ * from_offset, it leaves early_batches to salvage_print_segments().  Without a store it only says
  * which records the segments lack. */
 void salvage_print_archive(struct salvage *salvage, struct io_store *store);
+void salvage_drop_early_batches(struct salvage *salvage);
 void salvage_print_segments(struct salvage *salvage);
 void salvage_print_batch(struct salvage *salvage, const struct wire_batch *head,
                          int64_t from_offset);

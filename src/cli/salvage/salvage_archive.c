@@ -2,16 +2,63 @@
  *
  * salvage_archive.c -- prints the records that a tiered partition has in the archive, one object at
  * a time.  The archive goes before the segments, because they may be damaged where it is whole.
+ *
+ * The objects below from_offset are read too.  A transaction that commits from there on may begin
+ * in any of them, and a trailer lists only aborted ones.
  */
 #include "cli/salvage/salvage.h"
 
 #include "base/array.h"
 #include "cli/client/archive_options.h"
+#include "wire/marker.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+
+/* ---- Transactions that begin below from_offset ---- */
+
+static void note_early(struct salvage *salvage, const struct wire_batch *head)
+{
+    uint64_t key = (uint64_t)head->producer_id + 1;
+    struct early_batch *newest = map_take(&salvage->newest_early, key);
+    struct wire_marker marker;
+    if (wire_marker_read(&marker, head)) {
+        while (newest != NULL) {
+            struct early_batch *ended = newest;
+            newest = ended->previous;
+            list_remove(&ended->node);
+            memory_free(ended);
+        }
+        return;
+    }
+    struct early_batch *batch = memory_allocate(sizeof *batch + head->total_bytes);
+    *batch = (struct early_batch){.previous = newest, .head = *head};
+    batch->head.data = memcpy(batch->data, head->data, head->total_bytes);
+    list_append(&salvage->early_batches, &batch->node);
+    map_put(&salvage->newest_early, key, batch);
+}
+
+void salvage_drop_early_batches(struct salvage *salvage)
+{
+    struct list_node *node;
+    while ((node = list_take_first(&salvage->early_batches)) != NULL) {
+        memory_free(container_of(node, struct early_batch, node));
+    }
+    map_free(&salvage->newest_early);
+}
+
+/* Only decided transactions are archived, so those that are left at from_offset commit later. */
+static void print_early(struct salvage *salvage)
+{
+    list_for_each(&salvage->early_batches, node)
+    {
+        salvage_print_batch(salvage, &container_of(node, struct early_batch, node)->head,
+                            salvage->first_offset);
+    }
+    salvage_drop_early_batches(salvage);
+}
 
 /* ---- One object ---- */
 
@@ -36,9 +83,10 @@ static bool is_aborted(const struct archive_trailer *trailer, const struct wire_
                    compare_transactions) != NULL;
 }
 
-/* The object has passed archive_object_check(). */
+/* The object has passed archive_object_check().  Its records below start_offset are deleted, or
+ * were in an earlier object too. */
 static void print_object(struct salvage *salvage, const struct archive_object *object,
-                         const uint8_t *data, int64_t from_offset)
+                         const uint8_t *data, int64_t start_offset)
 {
     struct archive_trailer trailer;
     struct wire_batch batch;
@@ -50,8 +98,17 @@ static void print_object(struct salvage *salvage, const struct archive_object *o
     }
     for (size_t at = 0; wire_batch_read(&batch, data + at, object->batch_bytes - at);
          at += batch.total_bytes) {
-        if (!is_aborted(&trailer, &batch)) {
-            salvage_print_batch(salvage, &batch, from_offset);
+        int64_t last_offset = batch.base_offset + batch.last_offset_delta;
+        bool is_transactional = wire_batch_is_transactional(&batch);
+        if (last_offset < start_offset || is_aborted(&trailer, &batch)) {
+            continue;
+        }
+        if (last_offset >= salvage->from_offset) {
+            print_early(salvage);
+            salvage_print_batch(salvage, &batch,
+                                MAX(start_offset, is_transactional ? 0 : salvage->from_offset));
+        } else if (is_transactional) {
+            note_early(salvage, &batch);
         }
     }
     archive_trailer_free(&trailer);
@@ -207,7 +264,7 @@ static int64_t print_objects(struct salvage *salvage, struct io_store *store,
     int64_t offset = salvage->tier != NULL ? salvage->tier->start_offset
                                            : MIN(objects->items[0].first_offset, local_start);
     int64_t printed_end = 0;
-    offset = MAX(offset, salvage->from_offset);
+    salvage->first_offset = offset;
     for (size_t i = 0; i < objects->count; i++) {
         struct archive_object *object = &objects->items[i];
         if (object->end_offset <= offset) {
@@ -246,12 +303,14 @@ void salvage_print_archive(struct salvage *salvage, struct io_store *store)
         int64_t end_offset = objects.count > 0 ? print_objects(salvage, store, &objects) : 0;
         salvage->start_offset = MAX(salvage->start_offset, end_offset);
         memory_free(objects.items);
-    } else if (archive_list_count(salvage->tier) > 0 &&
-               MAX(salvage->from_offset, salvage->tier->start_offset) < salvage->start_offset) {
+        return;
+    }
+    salvage->skips_archive = salvage->first_offset < salvage->start_offset;
+    if (salvage->skips_archive && salvage->from_offset < salvage->start_offset) {
         salvage_doubt(
             salvage,
             "the offsets %lld to %lld are only in the archive: give its archive_url to --archive",
-            (long long)MAX(salvage->from_offset, salvage->tier->start_offset),
+            (long long)MAX(salvage->from_offset, salvage->first_offset),
             (long long)salvage->start_offset - 1);
     }
 }

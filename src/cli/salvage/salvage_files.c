@@ -11,11 +11,13 @@
 #include "log/segment.h"
 #include "log/wal/wal.h"
 #include "replica/commit_checkpoint_file.h"
+#include "replica/group_directory.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <libgen.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -91,22 +93,61 @@ static uint64_t read_commit_index(struct salvage *salvage, const char *data_dire
     return entry.durable.commit_index;
 }
 
-/* Returns the id if the path is <data directory>/groups/<id>, or else 0. */
-static uint64_t split_path(const char *path, char data_directory[PATH_BYTES_MAX])
+/* A directory that an older version has moved aside lacks the file. */
+static uint64_t read_commit_index_aside(const struct salvage *salvage)
+{
+    char path[PATH_BYTES_MAX];
+    struct buf *content = NULL;
+    uint64_t commit_index = 0;
+    if (path_join(path, salvage->directory, COMMIT_CHECKPOINT_ASIDE_NAME) &&
+        io_path_read(path, COMMIT_CHECKPOINT_ENTRY_BYTES, &content) == 0) {
+        commit_index = commit_checkpoint_entry_at(content, 0).durable.commit_index;
+    }
+    buf_release(content);
+    return commit_index;
+}
+
+/* Returns the last part of a path as a number, or 0. */
+static uint64_t id_in(const char *path)
 {
     char copy[PATH_BYTES_MAX];
     char *end = NULL;
     snprintf(copy, sizeof copy, "%s", path);
     uint64_t raft_group_id = strtoull(basename(copy), &end, 10);
-    if (*end != '\0') {
-        return 0;
+    return *end == '\0' ? raft_group_id : 0;
+}
+
+/* Shortens the absolute path until its groups/<id> is the replica.  Returns false if it never is.
+ */
+static bool climb_to_data_directory(const struct salvage *salvage, uint64_t raft_group_id,
+                                    char path[PATH_BYTES_MAX])
+{
+    char candidate[REPLICA_PATH_SIZE];
+    char resolved[PATH_MAX];
+    for (char *slash; (slash = strrchr(path, '/')) != NULL;) {
+        *slash = '\0';
+        if (realpath(replica_group_path(path, raft_group_id, "", candidate), resolved) != NULL &&
+            strcmp(resolved, salvage->directory) == 0) {
+            return true;
+        }
     }
-    char *groups = dirname(copy);
-    if (strcmp(basename(groups), "groups") != 0) {
-        return 0;
+    return false;
+}
+
+/* The path as the operator sees it comes first, because groups may be a symbolic link to another
+ * disk.  get_current_dir_name() keeps the links of the shell's working directory. */
+static bool find_data_directory(const struct salvage *salvage, uint64_t raft_group_id,
+                                char path[PATH_BYTES_MAX])
+{
+    char *working = salvage->given_path[0] == '/' ? NULL : get_current_dir_name();
+    snprintf(path, PATH_BYTES_MAX, "%s%s%s", working != NULL ? working : "",
+             working != NULL ? "/" : "", salvage->given_path);
+    free(working);
+    if (climb_to_data_directory(salvage, raft_group_id, path)) {
+        return true;
     }
-    snprintf(data_directory, PATH_BYTES_MAX, "%s", dirname(groups));
-    return raft_group_id;
+    snprintf(path, PATH_BYTES_MAX, "%s", salvage->directory);
+    return climb_to_data_directory(salvage, raft_group_id, path);
 }
 
 /* A running broker writes the stream, then the log's files, and the commit checkpoint only about
@@ -114,20 +155,15 @@ static uint64_t split_path(const char *path, char data_directory[PATH_BYTES_MAX]
 uint64_t salvage_read_data_directory(struct salvage *salvage)
 {
     char data_directory[PATH_BYTES_MAX];
-    /* The given path comes first, because groups may be a symbolic link to another disk. */
-    uint64_t raft_group_id = split_path(salvage->given_path, data_directory);
-    if (raft_group_id == 0) {
-        raft_group_id = split_path(salvage->directory, data_directory);
+    const char *name = strrchr(salvage->directory, '/') + 1;
+    if (fnmatch("+([0-9]).@(damaged|diverged)-+([0-9])?(-at-+([0-9]))", name, FNM_EXTMATCH) == 0) {
+        return read_commit_index_aside(salvage);
     }
-    if (raft_group_id == 0) {
-        const char *name = strrchr(salvage->directory, '/') + 1;
-        if (fnmatch("+([0-9]).@(damaged|diverged)-+([0-9])?(-at-+([0-9]))", name, FNM_EXTMATCH) !=
-            0) {
-            salvage_doubt(
-                salvage,
-                "the newest records may be missing, because a broker keeps them beside groups/: "
-                "name the replica in its data directory, or in a copy of all of it");
-        }
+    uint64_t raft_group_id = id_in(name) != 0 ? id_in(name) : id_in(salvage->given_path);
+    if (raft_group_id == 0 || !find_data_directory(salvage, raft_group_id, data_directory)) {
+        salvage_doubt(salvage,
+                      "the newest records may be missing, because a broker keeps them beside "
+                      "groups/: name the replica in its data directory, or in a copy of all of it");
         return 0;
     }
     uint64_t commit_index = read_commit_index(salvage, data_directory, raft_group_id);

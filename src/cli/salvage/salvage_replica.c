@@ -178,6 +178,7 @@ static void settle_start(struct salvage *salvage, int64_t requested_start)
                       (long long)first_offset, (long long)requested_start - 1);
     }
     salvage->start_offset = MAX(salvage->start_offset, start_offset);
+    salvage->first_offset = MAX(first_offset, start_offset);
     archive_list_move_start(salvage->tier, start_offset);
 }
 

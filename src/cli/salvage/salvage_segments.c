@@ -29,6 +29,7 @@ struct transaction {
     size_t earlier;          /* the place + 1 of its producer's batches before that gap; 0: none */
     const char *next_marker; /* "commits" or "aborts"; NULL: none follows */
     bool is_kept;
+    bool may_begin_earlier; /* in the archive, which is not read */
 };
 
 struct salvaged_batch {
@@ -49,9 +50,29 @@ struct scan {
     size_t transaction_capacity;
     size_t gap_count;
     struct map open; /* by producer id + 1: the place of its transaction + 1 */
+    /* The same keys, of the producers whose later transactions are known to begin in the scan. */
+    struct map begun;
 };
 
 /* ---- Transactions ---- */
+
+static void report_archived_begin(struct salvage *salvage, int64_t producer_id)
+{
+    salvage_doubt(
+        salvage,
+        "a transaction of producer %lld may begin below offset %lld, in the archive: give "
+        "its archive_url to --archive",
+        (long long)producer_id, (long long)salvage->start_offset);
+}
+
+/* Returns true unless an earlier marker or the sequence 0 shows where the transaction begins. */
+static bool may_begin_earlier(struct scan *scan, const struct wire_batch *head, bool is_marker)
+{
+    uint64_t key = (uint64_t)head->producer_id + 1;
+    bool is_begun = map_take(&scan->begun, key) != NULL;
+    map_put(&scan->begun, key, scan);
+    return scan->salvage->skips_archive && !is_begun && (is_marker || head->base_sequence != 0);
+}
 
 static size_t note_transactional(struct scan *scan, const struct wire_batch *head)
 {
@@ -59,7 +80,12 @@ static size_t note_transactional(struct scan *scan, const struct wire_batch *hea
     size_t number = (uintptr_t)map_take(&scan->open, key);
     bool continues = number > 0 && scan->transactions[number - 1].gap_count == scan->gap_count;
     struct wire_marker marker;
-    if (wire_marker_read(&marker, head)) {
+    bool is_marker = wire_marker_read(&marker, head);
+    bool is_cut = may_begin_earlier(scan, head, is_marker);
+    if (is_marker) {
+        if (is_cut && marker.is_commit && head->base_offset >= scan->salvage->from_offset) {
+            report_archived_begin(scan->salvage, head->producer_id);
+        }
         if (continues) {
             scan->transactions[number - 1].commit_offset =
                 marker.is_commit ? head->base_offset : ABORTED;
@@ -73,10 +99,11 @@ static size_t note_transactional(struct scan *scan, const struct wire_batch *hea
         array_reserve(scan->transactions, scan->transaction_capacity, scan->transaction_count + 1);
         scan->transactions[scan->transaction_count++] = (struct transaction){
             .producer_id = head->producer_id,
-            .first_offset = MAX(head->base_offset, scan->salvage->start_offset),
+            .first_offset = MAX(head->base_offset, scan->salvage->first_offset),
             .commit_offset = UNDECIDED,
             .gap_count = scan->gap_count,
-            .earlier = number};
+            .earlier = number,
+            .may_begin_earlier = is_cut};
         number = scan->transaction_count;
     }
     scan->transactions[number - 1].last_offset = head->base_offset + head->last_offset_delta;
@@ -205,6 +232,10 @@ static void read_batches(struct scan *scan, const uint8_t *data, size_t length)
 static void read_segments(struct scan *scan)
 {
     struct salvage *salvage = scan->salvage;
+    list_for_each(&salvage->early_batches, node)
+    {
+        note_batch(scan, &container_of(node, struct early_batch, node)->head);
+    }
     for (size_t i = 0; i < salvage->segment_count; i++) {
         scan->next_base =
             i + 1 < salvage->segment_count ? salvage->segment_bases[i + 1] : INT64_MAX;
@@ -237,6 +268,7 @@ void salvage_print_batch(struct salvage *salvage, const struct wire_batch *head,
     records_open(&records, "", 0, (struct wire_bytes){head->data, (int32_t)head->total_bytes});
     while (records_next(&records)) {
         if (records.offset >= from_offset) {
+            salvage->early_count += records.offset < salvage->from_offset;
             json_t *line = message_to_json(&records.message, &records.arena);
             json_object_del(line, "topic");
             json_object_del(line, "partition");
@@ -260,25 +292,34 @@ void salvage_print_batch(struct salvage *salvage, const struct wire_batch *head,
 
 /* A transaction comes whole if its commit is lost, because the partition has probably aborted the
  * records that it still has. */
+static bool is_visible(const struct scan *scan, const struct transaction *transaction)
+{
+    return transaction->is_kept || transaction->commit_offset >= scan->salvage->from_offset;
+}
+
 static void print_visible(const struct scan *scan)
 {
     struct salvage *salvage = scan->salvage;
-    long long earlier = 0;
+    for (size_t i = 0; i < scan->transaction_count; i++) {
+        const struct transaction *transaction = &scan->transactions[i];
+        if (transaction->may_begin_earlier && is_visible(scan, transaction)) {
+            report_archived_begin(salvage, transaction->producer_id);
+        }
+    }
     for (size_t i = 0; i < scan->count; i++) {
         const struct wire_batch *head = &scan->batches[i].head;
         size_t number = scan->batches[i].transaction;
         if (number == 0) {
             salvage_print_batch(salvage, head, MAX(salvage->start_offset, salvage->from_offset));
-        } else if (scan->transactions[number - 1].is_kept ||
-                   scan->transactions[number - 1].commit_offset >= salvage->from_offset) {
-            salvage_print_batch(salvage, head, salvage->start_offset);
-            earlier += head->base_offset < salvage->from_offset ? head->record_count : 0;
+        } else if (is_visible(scan, &scan->transactions[number - 1])) {
+            salvage_print_batch(salvage, head, salvage->first_offset);
         }
     }
-    if (earlier > 0) {
+    if (salvage->early_count > 0) {
         tool_fail("warning: printed %lld record%s below offset %lld, whose transactions were "
                   "committed after it; leave them out if the partition shows them",
-                  earlier, text_plural(earlier), (long long)salvage->from_offset);
+                  salvage->early_count, text_plural(salvage->early_count),
+                  (long long)salvage->from_offset);
     }
 }
 
@@ -286,6 +327,7 @@ void salvage_print_segments(struct salvage *salvage)
 {
     struct scan scan = {.salvage = salvage};
     map_init(&scan.open);
+    map_init(&scan.begun);
     read_segments(&scan);
     report_undecided(&scan);
     print_visible(&scan);
@@ -296,6 +338,7 @@ void salvage_print_segments(struct salvage *salvage)
             (long long)scan.next_offset - 1);
     }
     map_free(&scan.open);
+    map_free(&scan.begun);
     memory_free(scan.transactions);
     memory_free(scan.batches);
 }

@@ -129,6 +129,9 @@ def test_a_replica_outside_its_data_directory_is_not_called_whole(make_cluster):
     groups = folder_of(cluster).parent
     groups.symlink_to(groups.rename(cluster.directory / "disk"))
     assert salvage(cluster)[:2] == (0, VALUES)
+    for place, spelling in (groups, "1001"), (groups.parent, "groups/1001/."), (groups / "1001", "."), (groups / "1", "../1001/"):
+        result = subprocess.run([BUILD / "flotilla", "salvage", spelling, "--from", "0"], cwd=place, env={"PWD": str(place)}, capture_output=True, text=True)
+        assert (result.returncode, values_of(result.stdout)) == (0, VALUES), spelling
     copy = shutil.copytree(folder_of(cluster), cluster.directory / "1001.damaged-copy")
     (cluster.brokers[1].directory / "commit-checkpoint").write_bytes(b"")
     for folder in cluster.directory / "disk/1001", copy, folder_of(cluster):
@@ -167,6 +170,21 @@ def test_trimmed_records_stay_deleted(make_cluster):
     (folder_of(cluster) / "epochs").unlink()
     status, _, words = salvage(cluster)
     assert status == 1 and "may have deleted records" in words
+
+
+def test_a_replica_that_was_moved_aside_knows_what_was_committed(make_cluster):
+    cluster = make_cluster(tls=False, scrub_interval_ms=1000).start()
+    cluster.create_topic("t", replication=3)
+    for value in VALUES:
+        cluster.tool("produce", "t", "-v", value)
+    cluster.tool("topic", "trim", "t", "--before", 2)
+    cluster.tool("produce", "t", "-v", "last")
+    wait_for(lambda: cluster.replicas_agree("t"), "replicas agree")
+    flip_a_byte(folder_of(cluster) / "group", 10)
+    aside = folder_of(cluster).with_suffix(".damaged-1")
+    cluster.brokers[1].wait_for_log(f"its directory is now {aside}")
+    (aside / "snapshot").unlink(missing_ok=True)
+    assert salvage(cluster, folder=aside)[:2] == (0, [*VALUES[2:], "last"])
 
 
 def leave_uncommitted(make_cluster, name, version, **fields):
@@ -337,6 +355,30 @@ def test_the_archive_cuts_no_transaction_of_the_segments(make_cluster, tmp_path)
     wait_for(lambda: brokers.end_offset("t") == 4, "the marker")
     assert cluster.brokers[1].stop() == 0
     assert values_of(cluster.tool("salvage", folder_of(cluster), "--from", 2, "--archive", url).stdout) == ["debit", "credit"]
+
+
+def test_a_transaction_that_begins_in_the_archive_comes_whole(make_cluster, tmp_path):
+    url = f"file://{tmp_path}/archive"
+    cluster = make_cluster(size=1, tls=False, archive_url=url, retention_check_ms=100, transaction_topic_partitions=1).start()
+    brokers = Brokers.of(cluster)
+    create_topic(brokers, "t", configs={"remote.storage.enable": "true", "local.retention.bytes": "1"})
+    one, two = (Producer(brokers, name).init() for name in ("one", "two"))
+    steps = [(one, "old"), (one, True), (two, "aborted"), (one, "debit"), (two, False), (one, "credit")]
+    for offset, (producer, step) in enumerate(steps):
+        succeed(producer.try_end(step)) if isinstance(step, bool) else producer.send("t", [step])
+        wait_for(lambda offset=offset: brokers.end_offset("t", committed=False) == offset + 1, "the batch")
+    cluster.tool("topic", "configure", "t", "segment.ms=1")
+    one.send("t", ["fee"])
+    cluster.tool("topic", "configure", "t", "segment.ms=1d")
+    succeed(one.try_end(True))
+    wait_for_eviction(cluster, "credit")
+    assert cluster.brokers[1].stop() == 0
+    for offset in 2, 4, 5, 6, 7:
+        result = cluster.tool("salvage", folder_of(cluster), "--from", offset, "--archive", url)
+        assert values_of(result.stdout) == ["debit", "credit", "fee"], offset
+    assert not cluster.tool("salvage", folder_of(cluster), "--from", 8, "--archive", url).stdout
+    result = cluster.tool("salvage", folder_of(cluster), "--from", 6, check=False)
+    assert result.returncode == 1 and "may begin below offset 6, in the archive" in result.stderr
 
 
 def test_a_tiered_mirror_comes_from_the_archive_too(make_cluster, tmp_path):
