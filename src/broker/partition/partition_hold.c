@@ -58,7 +58,8 @@ static struct log_retention limits_of(const struct partition *partition,
     return removal == PARTITION_LOCAL_RETENTION
                ? local_limits(partition)
                : (struct log_retention){.retention_ms = rules->retention.ms,
-                                        .retention_bytes = rules->retention.bytes};
+                                        .retention_bytes = rules->retention.bytes,
+                                        .spares_late = rules->spares_late};
 }
 
 struct log_retention partition_retention(const struct partition *partition,
