@@ -32,8 +32,9 @@ static bool has_its_vote(const struct replica_group *group)
 }
 
 /* Sends the request to all other replicas, because a broker that is no member does not know the
- * leader.  Replicas that do not lead ignore the request.  An only replica has nobody to ask. */
-static void ask(struct broker_shard *shard, struct replica_group *group)
+ * leader.  Replicas that do not lead ignore the request.  An only replica has nobody to ask.
+ * Returns false for a damaged replica that repair.h replaces first. */
+static bool ask(struct broker_shard *shard, struct replica_group *group)
 {
     const struct cluster_topic *topic = NULL;
     uint32_t number = 0;
@@ -46,6 +47,8 @@ static void ask(struct broker_shard *shard, struct replica_group *group)
         const struct cluster_partition *partition = &topic->partitions[number];
         if (partition->replica_count == 1) {
             replica_group_trust_as_only_replica(group);
+        } else if (replica_group_is_damaged(shard->replicas, replica_group_id(group))) {
+            return false;
         }
         for (uint32_t i = 0; i < partition->replica_count; i++) {
             if (partition->replicas[i] != shard->broker_id) {
@@ -55,6 +58,7 @@ static void ask(struct broker_shard *shard, struct replica_group *group)
             }
         }
     }
+    return true;
 }
 
 bool readmission_pass(struct broker_shard *shard)
@@ -63,12 +67,8 @@ bool readmission_pass(struct broker_shard *shard)
     size_t position = 0;
     bool is_asking = false;
     while ((group = replica_group_next(shard->replicas, &position)) != NULL) {
-        /* repair.h replaces a damaged replica first. */
-        if (!has_its_vote(group) &&
-            !replica_group_is_damaged(shard->replicas, replica_group_id(group)) &&
-            is_wanted(shard, group)) {
+        if (!has_its_vote(group) && is_wanted(shard, group) && ask(shard, group)) {
             is_asking = true;
-            ask(shard, group);
         }
     }
     return is_asking;

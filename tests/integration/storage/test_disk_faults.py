@@ -547,6 +547,9 @@ def test_a_restart_does_not_forget_damage(make_cluster):
     cluster.start()
     wait_for(lambda: "replica_damaged" in problems(cluster), "the alarm")
     stop(broker)
+    (broker.directory / "meta").unlink()  # no repair comes for an only replica, so it must get its vote back
+    cluster.start().tool("produce", "load", "-v", "more")
+    stop(broker)
     (directory / "damaged").unlink()
     cluster.start()
     cluster.leader_of("load")
