@@ -248,11 +248,11 @@ static bool is_foreign(const char *data_directory, const struct replica_group_re
 
 /* The successor takes over the entry in the commit checkpoint.  A failure here stops no repair,
  * because the directory itself may be what is damaged. */
-static void keep_entry(const char *aside, const struct commit_checkpoint_entry *entry)
+static void keep_entry(const char *directory, const struct commit_checkpoint_entry *entry)
 {
     char path[PATH_BYTES_MAX];
     uint8_t bytes[COMMIT_CHECKPOINT_ENTRY_BYTES];
-    if (entry->raft_group_id != 0 && path_join(path, aside, COMMIT_CHECKPOINT_ASIDE_NAME)) {
+    if (entry->raft_group_id != 0 && path_join(path, directory, COMMIT_CHECKPOINT_ASIDE_NAME)) {
         commit_checkpoint_entry_encode(entry, bytes);
         (void)io_path_replace(path, bytes, sizeof bytes);
     }
@@ -285,6 +285,9 @@ enum replica_result replica_directory_quarantine(const char *data_directory,
     replica_group_path(data_directory, record->raft_group_id, "", path);
     replica_group_path(data_directory, record->raft_group_id, REPLICA_JOINING_SUFFIX, joining);
     bool is_there = io_path_exists(path);
+    if (is_there) {
+        keep_entry(path, last_entry);
+    }
     int result = make_successor(data_directory, record);
     result = result < 0 || !is_there ? result : io_path_rename(path, aside);
     result = result < 0 ? result : io_path_rename(joining, path);
@@ -296,7 +299,6 @@ enum replica_result replica_directory_quarantine(const char *data_directory,
         return REPLICA_DISK_FAILED;
     }
     if (is_there) {
-        keep_entry(aside, last_entry);
         trace_warn("group %llu: its directory is now %s; an empty replica joins in its place",
                    raft_group_id, aside);
     }

@@ -19,6 +19,7 @@
 #include "io/store.h"
 #include "log/control_log.h"
 #include "log/wal/wal_format.h"
+#include "replica/commit_checkpoint_file.h"
 
 /* An archived batch below from_offset, of a transaction whose marker has not been read yet. */
 struct early_batch {
@@ -39,6 +40,7 @@ struct salvage {
     int64_t first_offset;   /* of the partition: below it all records are deleted */
     int64_t start_offset;   /* below it the segments hold only deleted or archived records */
     int64_t end_offset;     /* the log had reached at least this offset */
+    int64_t committed_end;  /* records from here on may never have been committed */
     int64_t *segment_bases; /* of the segment files, ascending */
     size_t segment_count;
     size_t segment_capacity;
@@ -54,6 +56,7 @@ struct salvage {
 
     struct list early_batches; /* ascending */
     struct map newest_early;   /* by producer id + 1 */
+    int64_t printed_end;       /* behind the last printed record */
     long long early_count;     /* of the printed records below from_offset */
     bool skips_archive;        /* some records are only there, and --archive was not given */
     bool is_incomplete;        /* salvage_doubt() was called */
@@ -67,9 +70,10 @@ struct salvage {
 bool salvage_read_replica(struct salvage *salvage);
 void salvage_free(struct salvage *salvage);
 
-/* Reads what the data directory knows of groups/<id>: fills extents, and returns the commit index.
- * A directory that was moved aside has no extents, and holds its commit index itself. */
-uint64_t salvage_read_data_directory(struct salvage *salvage);
+/* Reads what the data directory knows of groups/<id>: fills extents, and returns its entry in the
+ * commit checkpoint, or zeros after a doubt.  A directory that was moved aside has no extents, and
+ * holds its entry itself. */
+struct commit_checkpoint_entry salvage_read_data_directory(struct salvage *salvage);
 void salvage_drop_extents(struct salvage *salvage);
 /* Maps a segment, or for WAL_CONTROL_LOG the control log, as the broker's next start would find it:
  * with the extents in their places.  A page that the disk cannot read shows as zeros.  The bytes

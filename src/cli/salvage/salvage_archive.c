@@ -264,7 +264,7 @@ static int64_t print_objects(struct salvage *salvage, struct io_store *store,
     int64_t offset = salvage->tier != NULL ? salvage->tier->start_offset
                                            : MIN(objects->items[0].first_offset, local_start);
     int64_t printed_end = 0;
-    salvage->first_offset = offset;
+    salvage->first_offset = offset = MAX(offset, salvage->given_start);
     for (size_t i = 0; i < objects->count; i++) {
         struct archive_object *object = &objects->items[i];
         if (object->end_offset <= offset) {
@@ -292,7 +292,8 @@ static int64_t print_objects(struct salvage *salvage, struct io_store *store,
 
 void salvage_print_archive(struct salvage *salvage, struct io_store *store)
 {
-    if (salvage->is_snapshot_lost && salvage->from_offset < salvage->start_offset) {
+    /* This matters whatever from_offset is, because a transaction may begin below it. */
+    if (salvage->is_snapshot_lost) {
         salvage_doubt(salvage,
                       "the file snapshot is damaged, missing or too old, so it is unknown which "
                       "offsets below %lld were deleted; --archive prints all that the archive has",

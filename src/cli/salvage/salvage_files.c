@@ -10,7 +10,6 @@
 #include "cli/tool/output.h"
 #include "log/segment.h"
 #include "log/wal/wal.h"
-#include "replica/commit_checkpoint_file.h"
 #include "replica/group_directory.h"
 
 #include <errno.h>
@@ -71,40 +70,30 @@ static void read_extents(struct salvage *salvage, const char *data_directory,
     salvage_doubt(salvage, "the newest records may be missing: %s", error);
 }
 
-static uint64_t read_commit_index(struct salvage *salvage, const char *data_directory,
-                                  uint64_t raft_group_id)
+/* Returns the group's entry in a file of the directory, whose entries begin at the position. */
+static struct commit_checkpoint_entry read_entry(struct salvage *salvage, const char *directory,
+                                                 const char *name, uint64_t position,
+                                                 uint64_t raft_group_id)
 {
+    char path[PATH_BYTES_MAX];
     struct buf *content = NULL;
     struct commit_checkpoint_entry entry = {0};
-    (void)commit_checkpoint_read(data_directory, &content);
-    for (uint64_t at = COMMIT_CHECKPOINT_PAGE_BYTES;
-         content != NULL && at < content->length_bytes && entry.raft_group_id != raft_group_id;
-         at += COMMIT_CHECKPOINT_ENTRY_BYTES) {
-        entry = commit_checkpoint_entry_at(content, at);
+    if (path_join(path, directory, name)) {
+        (void)io_path_read(path, SIZE_MAX, &content);
+    }
+    for (; content != NULL && position < content->length_bytes &&
+           entry.raft_group_id != raft_group_id;
+         position += COMMIT_CHECKPOINT_ENTRY_BYTES) {
+        entry = commit_checkpoint_entry_at(content, position);
     }
     buf_release(content);
     if (entry.raft_group_id != raft_group_id) {
         salvage_doubt(salvage,
-                      "the newest records may be missing: %s/" COMMIT_CHECKPOINT_NAME
-                      " does not tell where this log ends",
-                      tool_shown(data_directory));
-        return 0;
+                      "the newest records may be missing: %s does not tell where this log ends",
+                      tool_shown(path));
+        return (struct commit_checkpoint_entry){0};
     }
-    return entry.durable.commit_index;
-}
-
-/* A directory that an older version has moved aside lacks the file. */
-static uint64_t read_commit_index_aside(const struct salvage *salvage)
-{
-    char path[PATH_BYTES_MAX];
-    struct buf *content = NULL;
-    uint64_t commit_index = 0;
-    if (path_join(path, salvage->directory, COMMIT_CHECKPOINT_ASIDE_NAME) &&
-        io_path_read(path, COMMIT_CHECKPOINT_ENTRY_BYTES, &content) == 0) {
-        commit_index = commit_checkpoint_entry_at(content, 0).durable.commit_index;
-    }
-    buf_release(content);
-    return commit_index;
+    return entry;
 }
 
 /* Returns the last part of a path as a number, or 0. */
@@ -152,23 +141,26 @@ static bool find_data_directory(const struct salvage *salvage, uint64_t raft_gro
 
 /* A running broker writes the stream, then the log's files, and the commit checkpoint only about
  * what is durable.  So the checkpoint is read first, and the files last. */
-uint64_t salvage_read_data_directory(struct salvage *salvage)
+struct commit_checkpoint_entry salvage_read_data_directory(struct salvage *salvage)
 {
     char data_directory[PATH_BYTES_MAX];
     const char *name = strrchr(salvage->directory, '/') + 1;
     if (fnmatch("+([0-9]).@(damaged|diverged)-+([0-9])?(-at-+([0-9]))", name, FNM_EXTMATCH) == 0) {
-        return read_commit_index_aside(salvage);
+        return read_entry(salvage, salvage->directory, COMMIT_CHECKPOINT_ASIDE_NAME, 0,
+                          strtoull(name, NULL, 10));
     }
     uint64_t raft_group_id = id_in(name) != 0 ? id_in(name) : id_in(salvage->given_path);
     if (raft_group_id == 0 || !find_data_directory(salvage, raft_group_id, data_directory)) {
         salvage_doubt(salvage,
                       "the newest records may be missing, because a broker keeps them beside "
                       "groups/: name the replica in its data directory, or in a copy of all of it");
-        return 0;
+        return (struct commit_checkpoint_entry){0};
     }
-    uint64_t commit_index = read_commit_index(salvage, data_directory, raft_group_id);
+    struct commit_checkpoint_entry entry =
+        read_entry(salvage, data_directory, COMMIT_CHECKPOINT_NAME, COMMIT_CHECKPOINT_PAGE_BYTES,
+                   raft_group_id);
     read_extents(salvage, data_directory, raft_group_id);
-    return commit_index;
+    return entry;
 }
 
 /* ---- Mapping ---- */

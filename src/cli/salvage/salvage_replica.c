@@ -185,7 +185,8 @@ static void settle_start(struct salvage *salvage, int64_t requested_start)
 bool salvage_read_replica(struct salvage *salvage)
 {
     const struct log_history *history = &salvage->control.history;
-    uint64_t commit_index = salvage_read_data_directory(salvage);
+    const struct commit_checkpoint_entry entry = salvage_read_data_directory(salvage);
+    uint64_t commit_index = entry.durable.commit_index;
     if (!list_segments(salvage)) {
         return false;
     }
@@ -205,8 +206,13 @@ bool salvage_read_replica(struct salvage *salvage)
         archive_list_free(salvage->tier);
         salvage->tier = NULL;
     }
-    settle_start(salvage,
-                 apply_controls(salvage, snapshot_index, MAX(commit_index, snapshot_index)));
+    commit_index = MAX(commit_index, snapshot_index);
+    /* An only voter commits all that it has written.  The other two cases have a doubt already. */
+    bool may_be_uncommitted =
+        !entry.is_only_voter && entry.raft_group_id != 0 && !salvage->is_control_log_lost;
+    salvage->committed_end =
+        may_be_uncommitted ? (int64_t)log_history_offset_after(history, commit_index) : INT64_MAX;
+    settle_start(salvage, apply_controls(salvage, snapshot_index, commit_index));
     return true;
 }
 

@@ -268,6 +268,7 @@ void salvage_print_batch(struct salvage *salvage, const struct wire_batch *head,
     records_open(&records, "", 0, (struct wire_bytes){head->data, (int32_t)head->total_bytes});
     while (records_next(&records)) {
         if (records.offset >= from_offset) {
+            salvage->printed_end = records.offset + 1;
             salvage->early_count += records.offset < salvage->from_offset;
             json_t *line = message_to_json(&records.message, &records.arena);
             json_object_del(line, "topic");
@@ -331,6 +332,13 @@ void salvage_print_segments(struct salvage *salvage)
     read_segments(&scan);
     report_undecided(&scan);
     print_visible(&scan);
+    if (salvage->printed_end > salvage->committed_end) {
+        salvage_doubt(salvage,
+                      "printed the offsets %lld to %lld, although this copy does not know them as "
+                      "committed; the partition may have other records there",
+                      (long long)MAX(salvage->committed_end, salvage->from_offset),
+                      (long long)salvage->printed_end - 1);
+    }
     if (salvage_unreadable_pages() > 0) {
         salvage_doubt(
             salvage,

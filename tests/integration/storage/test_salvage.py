@@ -165,8 +165,8 @@ def test_trimmed_records_stay_deleted(make_cluster):
     assert (status, values) == (0, VALUES[2:]) and "this copy begins at offset 2;" in words
     aside = shutil.copytree(folder_of(cluster), cluster.directory / "1001.damaged-1")
     (aside / "snapshot").unlink(missing_ok=True)  # nothing shows that the trim was committed
-    result = cluster.tool("salvage", aside, "--from", 0, "--start", 1)
-    assert values_of(result.stdout) == VALUES[1:]
+    status, values, words = salvage(cluster, "--start", 1, folder=aside)
+    assert (status, values) == (1, VALUES[1:]) and "committed does not tell where this log ends" in words
     (folder_of(cluster) / "epochs").unlink()
     status, _, words = salvage(cluster)
     assert status == 1 and "may have deleted records" in words
@@ -180,6 +180,7 @@ def test_a_replica_that_was_moved_aside_knows_what_was_committed(make_cluster):
     cluster.tool("topic", "trim", "t", "--before", 2)
     cluster.tool("produce", "t", "-v", "last")
     wait_for(lambda: cluster.replicas_agree("t"), "replicas agree")
+    wait_for(lambda: salvage(cluster)[:2] == (0, [*VALUES[2:], "last"]), "the commit checkpoint")
     flip_a_byte(folder_of(cluster) / "group", 10)
     aside = folder_of(cluster).with_suffix(".damaged-1")
     cluster.brokers[1].wait_for_log(f"its directory is now {aside}")
@@ -210,6 +211,14 @@ def test_a_trim_of_unknown_outcome_is_named(make_cluster):
     status, values, words = salvage(cluster, folder=folder)
     assert (status, values) == (1, []) and "left out the offsets 0 to 0," in words
     assert salvage(cluster, "--start", 0, folder=folder)[:2] == (0, ["first"])
+
+
+def test_records_that_may_be_uncommitted_are_named(make_cluster):
+    cluster, leader = leave_uncommitted(make_cluster, "produce", 9, acks=-1, topic_data=[
+        {"name": "t", "partition_data": [{"index": 0, "records": batch([b"uncommitted"])}]}])
+    assert leader.stop() == 0
+    status, values, words = salvage(cluster, folder=leader.directory / "groups/1001")
+    assert (status, values) == (1, ["first", "uncommitted"]) and "printed the offsets 1 to 1, although" in words
 
 
 def test_a_damaged_control_log_hides_no_batch_behind_a_truncation(make_cluster):
@@ -379,6 +388,10 @@ def test_a_transaction_that_begins_in_the_archive_comes_whole(make_cluster, tmp_
     assert not cluster.tool("salvage", folder_of(cluster), "--from", 8, "--archive", url).stdout
     result = cluster.tool("salvage", folder_of(cluster), "--from", 6, check=False)
     assert result.returncode == 1 and "may begin below offset 6, in the archive" in result.stderr
+    (folder_of(cluster) / "snapshot").unlink()
+    for options, values in ((), ["fee"]), (("--archive", url, "--start", 4), ["credit", "fee"]):
+        result = cluster.tool("salvage", folder_of(cluster), "--from", 6, *options, check=False)
+        assert (result.returncode, values_of(result.stdout)) == (1, values) and "the file snapshot" in result.stderr
 
 
 def test_a_tiered_mirror_comes_from_the_archive_too(make_cluster, tmp_path):
