@@ -79,6 +79,7 @@ CODECS = (
     Codec("share-snapshot", "SNAPSHOT_VERSION", "share/table.c"),
     Codec("share-records", "(KEY|VALUE|FIELDS)_VERSION", "share/records.c", enums="stored_state"),
     Codec("share-window", LEVEL, "share/window_codec.c", "kind_of.*|window_checkpoint_id", enums="share_outcome"),
+    Codec("late-records", "NOTE_KIND", "broker/partition/late_records.c"),
     Codec("queue-starts", "NOTE_KIND", "broker/partition/queue_starts.c"),
     Codec("share-hold", "SHARE_HOLD_NOTE_KIND", "share/hold.[ch] broker/share/share_holds.c"),
     Codec("share-locks", LEVEL, "broker/share/share_locks.c", "share_member_of"),

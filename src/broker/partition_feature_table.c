@@ -9,6 +9,7 @@
 #include "broker/coordinator/coordinator.h"
 #include "broker/delay/partition_delay.h"
 #include "broker/mirror/partition_mirror.h"
+#include "broker/partition/late_records.h"
 #include "broker/partition/queue_starts.h"
 #include "broker/partition/time_audit.h"
 #include "broker/shard_parts.h"
@@ -28,5 +29,6 @@ const struct partition_feature *const partition_feature_table[] = {
     &queue_feature,
     &time_audit_feature,
     &queue_starts_feature,
+    &late_records_feature,
     NULL,
 };

@@ -160,9 +160,8 @@ static const struct topic_config_row rows[] = {
     LONG("retention.bytes", "log.retention.bytes", "-1", MIN, MAX, true,
          "Size of a partition above which its oldest segments are deleted. Negative: no limit."),
     LONG("retention.ms", "log.retention.ms", "604800000", -1, MAX, true,
-         "Age of its newest record at which a segment is deleted. -1: no limit. Unless this is set "
-         "or the topic is tiered, a segment that had expired an hour before its last write ages "
-         "from that write."),
+         "Age of its newest record at which a segment is deleted. -1: no limit. With 7 days or "
+         "more, a record stays for at least 6 days after its arrival."),
     INT("segment.bytes", "log.segment.bytes", "1073741824", 14, INT32_MAX, true,
         "Size at which the log closes a segment and begins the next."),
     INT("segment.index.bytes", "log.index.size.max.bytes", "10485760", 4, INT32_MAX, false,

@@ -240,7 +240,6 @@ static void set_log_limits(struct topic_rules *rules, const struct topic_config 
     /* An empty policy leaves the deletion to DeleteRecords. */
     rules->deletes_old = expires || !rules->needs_keys;
     rules->retention = expires ? limits_of(config, "retention.ms", "retention.bytes") : none;
-    rules->spares_late = !rules->tiers && topic_config_override(config, "retention.ms") == NULL;
     /* The total retention of a mirror topic rests until the promotion. */
     rules->tier.local = local_limits_of(config, rules->is_mirror ? none : rules->retention);
     rules->tier.lag = limits_of(config, "remote.copy.lag.ms", "remote.copy.lag.bytes");

@@ -65,9 +65,6 @@ struct topic_rules {
     int64_t index_interval_bytes;
     bool deletes_old;              /* whole segments may go; false where only compaction deletes */
     struct topic_limits retention; /* of both tiers together */
-    /* Nobody has set retention.ms, so nobody has asked to lose a backfill, or records with
-     * timestamps in seconds, as soon as they arrive.  The archive knows no time of arrival. */
-    bool spares_late;
     struct {
         int64_t min_lag_ms;
         int64_t max_lag_ms;

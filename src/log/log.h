@@ -353,7 +353,6 @@ struct log_retention {
     int64_t retention_bytes; /* -1: no limit */
     uint64_t kept_offsets;   /* the limits spare this many offsets at the log's end */
     bool caps_timestamps;    /* a record is at least as old as its append, whatever its timestamp */
-    bool spares_late; /* a segment that had expired when it was written ages from that write */
 };
 /* Drops whole segments at the beginning that are too old, exceed the size, or lie below the start
  * offset.  Entries above the commit index or the applier's newest snapshot stay.  Returns true when

@@ -14,24 +14,6 @@
 
 #include <errno.h>
 
-/* A refill copies records that the leader deletes at its next check.  They must not count as late,
- * or the new replica would keep its whole log for a second period of retention. */
-#define LATE_MARGIN_MS (3600 * 1000)
-
-static bool is_old(const struct log *log, const struct log_segment *segment,
-                   const struct log_retention *retention, int64_t now_ms)
-{
-    uint64_t now_ns = io_now_ns(log->stream->loop) + log->stream->age_lead_ns;
-    int64_t age_ms = log_segment_age_ms(segment, now_ms, now_ns);
-    int64_t idle_ms = log_segment_idle_ms(segment, now_ms, now_ns);
-    if (idle_ms > retention->retention_ms && retention->caps_timestamps) {
-        return true;
-    }
-    bool is_late = retention->spares_late && segment->max_timestamp >= 0 &&
-                   age_ms - idle_ms - LATE_MARGIN_MS > retention->retention_ms;
-    return (is_late ? idle_ms : age_ms) > retention->retention_ms;
-}
-
 static bool is_unwanted(const struct log *log, const struct log_segment *segment,
                         const struct log_retention *retention, int64_t now_ms, uint64_t size_bytes)
 {
@@ -42,9 +24,14 @@ static bool is_unwanted(const struct log *log, const struct log_segment *segment
     if (log->next_offset - segment->end_offset < retention->kept_offsets) {
         return false;
     }
+    uint64_t now_ns = io_now_ns(log->stream->loop) + log->stream->age_lead_ns;
+    bool is_old = retention->retention_ms >= 0 &&
+                  log_segment_age_ms(segment, now_ms, now_ns) > retention->retention_ms;
+    is_old = is_old || (retention->caps_timestamps && retention->retention_ms >= 0 &&
+                        log_segment_idle_ms(segment, now_ms, now_ns) > retention->retention_ms);
     bool is_much = retention->retention_bytes >= 0 &&
                    size_bytes - segment->size_bytes >= (uint64_t)retention->retention_bytes;
-    return is_much || (retention->retention_ms >= 0 && is_old(log, segment, retention, now_ms));
+    return is_old || is_much;
 }
 
 /* Returns true when the segment is committed and durable up to its end. */

@@ -2,6 +2,7 @@
 broker_sources += files(
   'appender.c',
   'attachment.c',
+  'late_records.c',
   'partition.c',
   'partition_append.c',
   'partition_delete.c',

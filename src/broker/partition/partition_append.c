@@ -32,6 +32,7 @@
 #include "base/assert.h"
 #include "base/memory.h"
 #include "broker/partition/attachment.h"
+#include "broker/partition/late_records.h"
 #include "broker/partition/partition_records.h"
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/produce_stages.h"
@@ -329,6 +330,9 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
     }
     uint64_t base_offset = 0;
     enum replica_result result = queue_starts_note(partition, earliest_time_ms(item));
+    if (result == REPLICA_OK) {
+        result = late_records_note(partition, item);
+    }
     if (result == REPLICA_OK) {
         result = replica_propose(
             partition->group,

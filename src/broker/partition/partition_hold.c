@@ -25,6 +25,14 @@ struct partition_hold partition_lowest_hold(const struct partition *partition,
     return lowest;
 }
 
+uint64_t partition_hold_against_age(const struct partition *partition, uint64_t offset)
+{
+    const struct log_retention by_size = {.retention_ms = -1,
+                                          .retention_bytes = partition->rules.retention.bytes};
+    uint64_t excess_end = partition_expired_end(partition, &by_size, 0);
+    return offset > excess_end ? offset : excess_end;
+}
+
 uint64_t partition_first_kept_offset(const struct partition *partition)
 {
     const struct log *log = replica_group_log(partition->group);
@@ -58,8 +66,7 @@ static struct log_retention limits_of(const struct partition *partition,
     return removal == PARTITION_LOCAL_RETENTION
                ? local_limits(partition)
                : (struct log_retention){.retention_ms = rules->retention.ms,
-                                        .retention_bytes = rules->retention.bytes,
-                                        .spares_late = rules->spares_late};
+                                        .retention_bytes = rules->retention.bytes};
 }
 
 struct log_retention partition_retention(const struct partition *partition,

@@ -19,6 +19,9 @@ struct partition_hold {
 
 struct partition_hold partition_lowest_hold(const struct partition *partition,
                                             enum partition_removal removal);
+/* Raises the hold of a feature that doubts only the age of records, because retention.bytes deletes
+ * records of any age. */
+uint64_t partition_hold_against_age(const struct partition *partition, uint64_t offset);
 /* Returns the lowest hold that keeps records which the topic's rules would remove by now. */
 struct partition_hold partition_held_back(const struct partition *partition, int64_t now_ms);
 /* Returns the offset below which total retention would delete by now, if no record were held.

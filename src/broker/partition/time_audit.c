@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "broker/identity/data_directory.h"
+#include "broker/partition/partition_hold.h"
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/record_read.h"
 #include "broker/state/broker_shard.h"
@@ -230,12 +231,8 @@ static uint64_t hold(const struct partition *partition, enum partition_removal r
     if (removal != PARTITION_RETENTION || rules->retention.ms < 0) {
         return PARTITION_NO_HOLD;
     }
-    /* retention.bytes deletes records of any age. */
-    const struct log_retention by_size = {.retention_ms = -1,
-                                          .retention_bytes = rules->retention.bytes};
-    uint64_t excess_end = partition_expired_end(partition, &by_size, 0);
-    uint64_t young_offset = first_young_offset(partition, rules->retention.ms);
-    return young_offset > excess_end ? young_offset : excess_end;
+    return partition_hold_against_age(partition,
+                                      first_young_offset(partition, rules->retention.ms));
 }
 
 /* ---- The feature ---- */

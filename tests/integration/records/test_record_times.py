@@ -93,18 +93,6 @@ def test_a_record_without_a_timestamp_does_not_expire_with_its_old_neighbour(clu
     assert [topic.find(timestamp)["offset"] for timestamp in (999, 1000, MAX_TIMESTAMP)] == [1, -1, 1]
 
 
-def test_the_default_retention_counts_from_the_arrival_of_records_that_come_expired(cluster):
-    week_ms = 7 * 24 * HOUR_MS
-    times = {"seconds": int(time.time()), "backfill": now_ms() - week_ms - 2 * HOUR_MS, "due": now_ms() - week_ms - 1000}
-    topics = [Topic(cluster, name, {}) for name in times]
-    for topic in topics:
-        topic.send(["record"], first_timestamp=times[topic.name])
-    let_retention_pass(cluster)
-    assert [topic.offset(EARLIEST) for topic in topics[:2]] == [0, 0]
-    set_retention(topics[0], week_ms)
-    wait_for(lambda: [topic.offset(EARLIEST) for topic in topics] == [1, 0, 1], "retention by the timestamps")
-
-
 def test_a_search_skips_deleted_records(cluster):
     topic = Topic(cluster, "deleted", {"retention.ms": "-1"})
     topic.send("abc", first_timestamp=900, step_ms=-300)
