@@ -29,7 +29,7 @@ struct arrival {
 };
 
 struct late_records {
-    struct arrival at[HOLD_DAYS]; /* by ascending offset */
+    struct arrival at[HOLD_DAYS]; /* ascending in both fields */
     int32_t count;
     /* The time in the leader's last note, which may not be committed yet; 0: none. */
     int64_t proposed_ms;
@@ -40,10 +40,9 @@ static struct late_records *late_of(const struct partition *partition)
     return partition_attached(partition, &late_records_feature);
 }
 
-/* A clock that was far ahead must not hold records for years, so the distance counts both ways. */
-static bool is_within(int64_t time_ms, int64_t now_ms, int64_t span_ms)
+static bool is_within_a_day(int64_t time_ms, int64_t now_ms)
 {
-    return time_ms > now_ms - span_ms && time_ms < now_ms + span_ms;
+    return time_ms > now_ms - DAY_MS && time_ms < now_ms + DAY_MS;
 }
 
 static void write_arrival(struct wire_writer *writer, struct arrival arrival)
@@ -52,7 +51,8 @@ static void write_arrival(struct wire_writer *writer, struct arrival arrival)
     wire_write_int64(writer, arrival.offset);
 }
 
-/* Notes are a day apart, so the hold of the first has ended when the list overflows. */
+/* Notes are a day apart, so the first hold has ended when the list overflows.  A note replaces
+ * those with a later time, which a clock that was ahead has made, and takes over their records. */
 static void read_arrival(struct late_records *late, struct wire_cursor *cursor)
 {
     struct arrival arrival;
@@ -61,32 +61,24 @@ static void read_arrival(struct late_records *late, struct wire_cursor *cursor)
     if (cursor->error != NULL) {
         return;
     }
+    while (late->count > 0 && late->at[late->count - 1].time_ms > arrival.time_ms) {
+        arrival.offset = late->at[--late->count].offset;
+    }
     if (late->count == HOLD_DAYS) {
         memmove(late->at, late->at + 1, (size_t)--late->count * sizeof *late->at);
     }
     late->at[late->count++] = arrival;
 }
 
-/* A mirror and a restore bring records that have had their time in another cluster. */
-static bool is_late(const struct partition *partition, const struct produce_item *item)
+/* Proposes a note, unless one of the same day covers the end of the log. */
+static enum replica_result note_arrival(struct partition *partition)
 {
-    int64_t timestamp_ms = item->batch.max_timestamp;
-    int64_t retention_ms = partition->rules.retention.ms;
-    return timestamp_ms >= 0 && retention_ms >= HOLD_MS &&
-           io_wall_ms(partition->shard->loop) - timestamp_ms > retention_ms - HOLD_MS + DAY_MS &&
-           produce_item_writer(item) != TOPIC_WRITER_MIRROR &&
-           partition->shard->data_format >= DATA_FORMAT_SAFE_DEFAULTS;
-}
-
-enum replica_result late_records_note(struct partition *partition, const struct produce_item *item)
-{
-    if (!is_late(partition, item)) {
-        return REPLICA_OK;
-    }
     struct late_records *late = partition_attach(partition, &late_records_feature);
-    int64_t now_ms = data_age_time_ms(partition->shard);
-    if (is_within(late->proposed_ms, now_ms, DAY_MS) ||
-        (late->count > 0 && is_within(late->at[late->count - 1].time_ms, now_ms, DAY_MS))) {
+    int64_t now_ms = data_age_birth_ms(partition->shard);
+    int64_t noted_ms = late->proposed_ms != 0 || late->count == 0
+                           ? late->proposed_ms
+                           : late->at[late->count - 1].time_ms;
+    if (is_within_a_day(noted_ms, now_ms)) {
         return REPLICA_OK;
     }
     uint64_t offset = log_next_offset(replica_group_log(partition->group));
@@ -101,6 +93,18 @@ enum replica_result late_records_note(struct partition *partition, const struct 
         late->proposed_ms = now_ms;
     }
     return result;
+}
+
+/* retention.ms does not matter here, because it may change before the hold ends.  A mirror and a
+ * restore bring records that have had their time in another cluster. */
+enum replica_result late_records_note(struct partition *partition, const struct produce_item *item)
+{
+    int64_t timestamp_ms = item->batch.max_timestamp;
+    bool is_late = timestamp_ms >= 0 &&
+                   timestamp_ms < data_age_common_ms(partition->shard) - DAY_MS &&
+                   produce_item_writer(item) != TOPIC_WRITER_MIRROR &&
+                   partition->shard->data_format >= DATA_FORMAT_SAFE_DEFAULTS;
+    return is_late ? note_arrival(partition) : REPLICA_OK;
 }
 
 /* ---- The feature ---- */
@@ -148,6 +152,19 @@ static void leadership_changed(struct partition *partition, bool has_lost)
     }
 }
 
+/* Replaces the note of a clock that was far ahead, which would otherwise hold the log for years. */
+static void retained(struct partition *partition, const struct log_retention *total, int64_t now_ms)
+{
+    const struct late_records *late = late_of(partition);
+    (void)total;
+    (void)now_ms;
+    if (partition->leadership.is_leader && data_age_has_lease(partition->shard) &&
+        late->count > 0 &&
+        late->at[late->count - 1].time_ms > data_age_birth_ms(partition->shard)) {
+        (void)note_arrival(partition); /* or at the next visit */
+    }
+}
+
 /* Retention drops only segments that a snapshot covers.  So a replica that has just started knows
  * the note of every batch that it could drop. */
 static uint64_t hold(const struct partition *partition, enum partition_removal removal)
@@ -158,7 +175,7 @@ static uint64_t hold(const struct partition *partition, enum partition_removal r
     }
     int64_t now_ms = data_age_time_ms(partition->shard);
     for (int32_t i = 0; i < late->count; i++) {
-        if (is_within(late->at[i].time_ms, now_ms, HOLD_MS)) {
+        if (late->at[i].time_ms > now_ms - HOLD_MS) {
             return partition_hold_against_age(partition, (uint64_t)late->at[i].offset);
         }
     }
@@ -175,5 +192,6 @@ const struct partition_feature late_records_feature = {
     .snapshot_restore = snapshot_restore,
     .reset = reset,
     .leadership_changed = leadership_changed,
+    .retained = retained,
     .hold = hold,
 };

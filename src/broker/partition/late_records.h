@@ -8,8 +8,9 @@
  * shorter retention.ms is somebody's choice, and goes by timestamps alone.
  *
  * The time of arrival stands in a note, and not in a file's time, so that all replicas agree on it,
- * also one that is refilled later.  The leader puts a note in front of the first late batch of each
- * day.  Producers whose timestamps are the present time cause no note.
+ * also one that is refilled later.  The leader puts a note in front of the first batch of each day
+ * whose timestamps are more than a day old.  Producers whose timestamps are the present time cause
+ * no note.
  *
  * Locality: the shard of the partition.
  */

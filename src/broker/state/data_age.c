@@ -32,6 +32,18 @@ int64_t data_age_stamp_ms(const struct broker_shard *shard)
     return wall_ms > limit_ms ? wall_ms : limit_ms;
 }
 
+int64_t data_age_common_ms(const struct broker_shard *shard)
+{
+    return majority_time_ms(shard, io_wall_ms(shard->loop));
+}
+
+int64_t data_age_birth_ms(struct broker_shard *shard)
+{
+    int64_t common_ms = data_age_common_ms(shard) + shard->age_lead_ms;
+    int64_t time_ms = data_age_time_ms(shard);
+    return common_ms > time_ms ? common_ms : time_ms;
+}
+
 bool data_age_has_lease(const struct broker_shard *shard)
 {
     return io_now_ns(shard->loop) < shard->deletion_lease_ns;

@@ -1,5 +1,6 @@
 """With the default retention or a longer one, records with old timestamps stay for six days after their arrival."""
 import json
+import os
 import time
 
 from archiving.test_remote_reads import EARLIEST, Topic
@@ -53,3 +54,35 @@ def test_only_a_shorter_retention_or_a_size_deletes_them_sooner(make_cluster, tm
             topic.send([value], first_timestamp=days_ago(60))
         cluster.tool("topic", "configure", topic.name, config)
         assert start_after(topic) == start, config
+
+
+def test_an_import_without_retention_is_held_when_the_default_returns(make_cluster):
+    cluster = make_cluster(size=1, **KEYS).start()
+    topic = Topic(cluster, "import", {"retention.ms": "-1"})
+    topic.send(["old"], first_timestamp=days_ago(60))
+    cluster.tool("topic", "configure", topic.name, "--delete", "retention.ms")
+    assert [start_after(topic, days) for days in (6, 2)] == [0, 1]
+
+
+def test_a_downtime_does_not_shorten_the_hold(make_cluster):
+    """The broker takes the time of its file `lock` for the moment at which it was last alive."""
+    cluster = make_cluster(size=1, **KEYS).start()
+    topic, broker = Topic(cluster, "backfill", {}), cluster.brokers[1]
+    assert broker.stop() == 0
+    os.utime(broker.directory / "lock", (days_ago(8) / 1000,) * 2)
+    cluster.start()
+    topic.send(["old"], first_timestamp=days_ago(60))
+    assert start_after(topic) == 0
+    broker.kill()
+    os.utime(broker.directory / "lock")  # stands for the five minutes after which it believes its clock
+    cluster.start()
+    assert [start_after(topic, days) for days in (6, 2)] == [0, 1]
+
+
+def test_a_clock_that_was_ahead_does_not_prolong_the_hold(make_cluster):
+    cluster = make_cluster(size=1, **KEYS).start()
+    topic = Topic(cluster, "backfill", {})
+    start_after(topic, days=365)
+    topic.send(["old"], first_timestamp=days_ago(60))
+    cluster.kill_and_restart()  # ends the lead of the clock
+    assert [start_after(topic, days) for days in (0, 6, 2)] == [0, 0, 1]
