@@ -17,6 +17,7 @@
 struct lease {
     uint64_t end_ns;
     int64_t majority_lead_ms;
+    int64_t majority_spread_ms;
     struct topic_cleanup cleanup;
 };
 
@@ -96,6 +97,7 @@ static void take_lease(struct broker_shard *shard, const void *data)
             shard, &(struct cluster_change){.kind = CLUSTER_CHANGE_BROKER_CONFIG});
     }
     shard->majority_lead_ms = lease->majority_lead_ms;
+    shard->majority_spread_ms = lease->majority_spread_ms;
     if (lease->end_ns > shard->deletion_lease_ns) {
         shard->deletion_lease_ns = lease->end_ns;
     }
@@ -113,6 +115,7 @@ static void renew(struct broker_shard *shard)
     const struct lease lease = {
         .end_ns = begin_ns > 0 ? begin_ns + METADATA_WAIT_NS : 0,
         .majority_lead_ms = time.earliest_ms - monotonic_ms,
+        .majority_spread_ms = time.latest_ms - time.earliest_ms,
         .cleanup = common_cleanup(shard),
     };
     take_lease(shard, &lease);

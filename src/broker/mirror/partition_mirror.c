@@ -17,6 +17,7 @@
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "base/trace.h"
+#include "broker/partition/late_records.h"
 #include "broker/partition/partition_state.h"
 #include "broker/partition/partition_tier.h"
 #include "broker/partition/replica_error.h"
@@ -272,6 +273,10 @@ static enum replica_result copy_batch(struct partition *partition, struct mirror
     enum replica_result result = fill(partition, item, batch->base_offset);
     if (result == REPLICA_OK) {
         result = note_epoch(partition, batch->leader_epoch);
+    }
+    /* A restore asks the operator what is to become of expired records. */
+    if (result == REPLICA_OK && !partition->rules.is_restoring) {
+        result = late_records_note(partition, batch->max_timestamp);
     }
     uint64_t offset = 0;
     if (result == REPLICA_OK) {

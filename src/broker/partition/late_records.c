@@ -95,14 +95,11 @@ static enum replica_result note_arrival(struct partition *partition)
     return result;
 }
 
-/* retention.ms does not matter here, because it may change before the hold ends.  A mirror and a
- * restore bring records that have had their time in another cluster. */
-enum replica_result late_records_note(struct partition *partition, const struct produce_item *item)
+/* retention.ms does not matter here, because it may change before the hold ends. */
+enum replica_result late_records_note(struct partition *partition, int64_t timestamp_ms)
 {
-    int64_t timestamp_ms = item->batch.max_timestamp;
     bool is_late = timestamp_ms >= 0 &&
                    timestamp_ms < data_age_common_ms(partition->shard) - DAY_MS &&
-                   produce_item_writer(item) != TOPIC_WRITER_MIRROR &&
                    partition->shard->data_format >= DATA_FORMAT_SAFE_DEFAULTS;
     return is_late ? note_arrival(partition) : REPLICA_OK;
 }
@@ -167,10 +164,10 @@ static void retained(struct partition *partition, const struct log_retention *to
 
 /* Retention drops only segments that a snapshot covers.  So a replica that has just started knows
  * the note of every batch that it could drop. */
-static uint64_t hold(const struct partition *partition, enum partition_removal removal)
+uint64_t late_records_held_offset(const struct partition *partition)
 {
     const struct late_records *late = late_of(partition);
-    if (removal != PARTITION_RETENTION || partition->rules.retention.ms < HOLD_MS) {
+    if (late == NULL || partition->rules.retention.ms < HOLD_MS) {
         return PARTITION_NO_HOLD;
     }
     int64_t now_ms = data_age_time_ms(partition->shard);
@@ -180,6 +177,11 @@ static uint64_t hold(const struct partition *partition, enum partition_removal r
         }
     }
     return PARTITION_NO_HOLD;
+}
+
+static uint64_t hold(const struct partition *partition, enum partition_removal removal)
+{
+    return removal == PARTITION_RETENTION ? late_records_held_offset(partition) : PARTITION_NO_HOLD;
 }
 
 const struct partition_feature late_records_feature = {

@@ -22,8 +22,10 @@
 
 extern const struct partition_feature late_records_feature;
 
-/* Call this right before the proposal of the item's batch, which may follow only after REPLICA_OK.
- */
-enum replica_result late_records_note(struct partition *partition, const struct produce_item *item);
+/* Call this right before the proposal of a batch with this largest timestamp.  The batch may follow
+ * only after REPLICA_OK. */
+enum replica_result late_records_note(struct partition *partition, int64_t timestamp_ms);
+/* Returns the first offset that retention must spare, or PARTITION_NO_HOLD. */
+uint64_t late_records_held_offset(const struct partition *partition);
 
 #endif

@@ -331,7 +331,7 @@ static enum append_outcome propose(struct partition *partition, struct produce_i
     uint64_t base_offset = 0;
     enum replica_result result = queue_starts_note(partition, earliest_time_ms(item));
     if (result == REPLICA_OK) {
-        result = late_records_note(partition, item);
+        result = late_records_note(partition, batch->max_timestamp);
     }
     if (result == REPLICA_OK) {
         result = replica_propose(

@@ -5,6 +5,7 @@
 #include "broker/partition/partition_hold.h"
 
 #include "broker/partition/attachment.h"
+#include "broker/partition/late_records.h"
 #include "broker/partition/partition_tier.h"
 
 struct partition_hold partition_lowest_hold(const struct partition *partition,
@@ -98,7 +99,10 @@ static uint64_t reach_of(const struct partition *partition, enum partition_remov
 
 uint64_t partition_retention_reach(const struct partition *partition, int64_t now_ms)
 {
-    return partition->rules.is_mirror ? 0 : reach_of(partition, PARTITION_RETENTION, now_ms);
+    uint64_t reach =
+        partition->rules.is_mirror ? 0 : reach_of(partition, PARTITION_RETENTION, now_ms);
+    uint64_t late_offset = late_records_held_offset(partition);
+    return reach < late_offset ? reach : late_offset;
 }
 
 struct partition_hold partition_held_back(const struct partition *partition, int64_t now_ms)

@@ -24,7 +24,8 @@ struct partition_hold partition_lowest_hold(const struct partition *partition,
 uint64_t partition_hold_against_age(const struct partition *partition, uint64_t offset);
 /* Returns the lowest hold that keeps records which the topic's rules would remove by now. */
 struct partition_hold partition_held_back(const struct partition *partition, int64_t now_ms);
-/* Returns the offset below which total retention would delete by now, if no record were held.
+/* Returns the offset below which total retention would delete by now, if it held only late
+ * records, which have not expired yet (late_records.h).
  * Returns 0 for a mirror topic, whose total retention rests until its promotion. */
 uint64_t partition_retention_reach(const struct partition *partition, int64_t now_ms);
 /* Returns the topic's limits for one of the two retentions, with the lowest hold. */

@@ -82,8 +82,9 @@ struct broker_shard {
     struct age_clock age_clock;
     struct steady_clock steady_clock;
     /* The terms on which this shard deletes by itself (controller/deletion_lease.h): */
-    uint64_t deletion_lease_ns;         /* monotonic time at which the lease ends */
-    int64_t majority_lead_ms;           /* of most clocks over the monotonic one; 0: unknown */
+    uint64_t deletion_lease_ns; /* monotonic time at which the lease ends */
+    int64_t majority_lead_ms;   /* of most clocks over the monotonic one; 0: unknown */
+    int64_t majority_spread_ms; /* by which that may be too low, while some clocks are unknown */
     struct topic_config topic_defaults; /* of the config file, with the brokers' common cleanup */
     struct disk_space *disk_space;
     struct disk_probe *disk_probe;

@@ -34,7 +34,7 @@ int64_t data_age_stamp_ms(const struct broker_shard *shard)
 
 int64_t data_age_common_ms(const struct broker_shard *shard)
 {
-    return majority_time_ms(shard, io_wall_ms(shard->loop));
+    return majority_time_ms(shard, io_wall_ms(shard->loop)) + shard->majority_spread_ms;
 }
 
 int64_t data_age_birth_ms(struct broker_shard *shard)

@@ -17,7 +17,7 @@ int64_t data_age_time_ms(struct broker_shard *shard);
 /* Returns the time with which the broker stamps data of its own: the wall clock, unless that is
  * behind the clocks of most brokers.  The others would else take new data for expired. */
 int64_t data_age_stamp_ms(const struct broker_shard *shard);
-/* Returns the wall clock of most brokers. */
+/* Returns the wall clock of most brokers, and in doubt the latest time that it may show. */
 int64_t data_age_common_ms(const struct broker_shard *shard);
 /* Returns a time from which an age may count: that of most brokers, because the age clock lags by
  * the downtime just after a start, or that of the age clock, because the wall clock may be behind.

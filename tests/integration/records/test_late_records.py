@@ -1,10 +1,15 @@
 """With the default retention or a longer one, records with old timestamps stay for six days after their arrival."""
 import json
 import os
+import struct
 import time
 
+import mirrored
 from archiving.test_remote_reads import EARLIEST, Topic
 from cluster import wait_for
+from disk import preloading
+from messages import batch
+from queues.test_queue_defaults import OWN_KEYS, begun
 
 DAY_MS = 24 * 3600 * 1000
 KEYS = {"tls": False, "retention_check_ms": 100, "fault_injection": "true"}
@@ -86,3 +91,41 @@ def test_a_clock_that_was_ahead_does_not_prolong_the_hold(make_cluster):
     topic.send(["old"], first_timestamp=days_ago(60))
     cluster.kill_and_restart()  # ends the lead of the clock
     assert [start_after(topic, days) for days in (0, 6, 2)] == [0, 0, 1]
+
+
+def test_one_slow_clock_beside_an_unknown_one_does_not_shorten_the_hold(make_cluster, tmp_path):
+    cluster = make_cluster(leader_balance="false", **KEYS)
+    (tmp_path / "clock").write_bytes(struct.pack("qq", -30 * 86400, 0))
+    cluster.brokers[2].environment.update(preloading("fault_clock"), FAULT_CLOCK_FILE=str(tmp_path / "clock"))
+    topic, sign = Topic(cluster.start(), "backfill", {}), Topic(cluster, "sign", {"retention.ms": "1"})
+    for number in 3, 1:
+        assert cluster.brokers[number].stop() == 0
+    cluster.brokers[1].start()  # it no longer knows the clock of broker 3
+    sign.send(["expired"], first_timestamp=1)
+    wait_for(lambda: [replica["start_offset"] for replica in cluster.groups("sign").get(0, {}).values()] == [1, 1], "both deletion leases")
+    if cluster.leader_of(topic.name).number != 1:
+        cluster.tool("fault", "move-leader", topic.name, "--to", 1)
+    topic.send(["old"], first_timestamp=days_ago(60))
+    cluster.brokers[3].start()
+    cluster.wait_until_ready()
+    start_after(topic)
+    assert {replica["start_offset"] for replica in cluster.groups(topic.name)[0].values()} == {0}
+
+
+def test_the_grace_period_of_a_late_job_begins_after_the_hold(make_cluster):
+    cluster = make_cluster(size=1, **OWN_KEYS).start()
+    queue = begun(cluster, "jobs")
+    queue.send(batch(["job"], first_timestamp=days_ago(60)))
+    for days in 1, 7, 6:
+        cluster.tool("fault", "advance-clock", "--by", f"{days}d")
+        cluster.tool("fault", "clean", "jobs")
+        assert queue.brokers.read("jobs") == ["job"]
+
+
+def test_a_promoted_mirror_holds_them_too(make_cluster):
+    cluster = make_cluster(size=1, **KEYS).start()
+    topic = Topic(cluster, "copy", {"mirror.source": mirrored.SOURCE})
+    mirrored.append(topic.brokers, topic.name, batch(["old"], first_timestamp=days_ago(60)))
+    mirrored.promote(topic.brokers, topic.name)
+    assert start_after(topic, days=6) == 0
+    assert start_after(topic, days=2) > 0
