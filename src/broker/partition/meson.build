@@ -3,6 +3,7 @@ broker_sources += files(
   'appender.c',
   'attachment.c',
   'late_records.c',
+  'noted_offsets.c',
   'partition.c',
   'partition_append.c',
   'partition_delete.c',

@@ -35,7 +35,7 @@ test('broker_pattern_job', executable('test_pattern_job', 'test_pattern_job.c', 
   dependencies: [base_dependency, wire_dependency, pattern_dependency, cmocka_dependency]), suite: 'unit')
 
 # The infrastructure: pure parts, and a whole broker in the test's process.
-foreach name : ['age_clock', 'broker', 'generations', 'listeners', 'lost_brokers', 'membership', 'peer_guard', 'tables', 'tombstone_floor']
+foreach name : ['age_clock', 'broker', 'generations', 'listeners', 'lost_brokers', 'membership', 'noted_offsets', 'peer_guard', 'tables', 'tombstone_floor']
   test('broker_' + (name == 'broker' ? 'whole' : name),
     executable('test_broker_' + name, 'test_' + name + '.c',
       dependencies: [broker_dependency, cmocka_dependency]), suite: 'unit')
