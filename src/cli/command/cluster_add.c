@@ -25,8 +25,10 @@ struct addition {
     const struct tool_options *options;
     int32_t broker_id;
     int64_t patience_ms; /* longest time in which no move begins or ends */
-    int64_t moved;       /* replicas that the broker has gained */
-    int64_t cancelled;   /* replicas that the plan gave the broker, and that it has not gained */
+    json_t *lacked;      /* the partitions that had no replica on the broker before the moves */
+    json_t *planned;     /* the partitions that the latest plan gives to the broker */
+    int64_t moved;       /* lacked ones that the broker has in the end */
+    int64_t cancelled;   /* planned ones that it does not have */
 };
 
 /* ---- Waiting for the broker ---- */
@@ -83,18 +85,69 @@ static int wait_until_live(const struct tool_options *options, long long broker_
         broker_id, broker_id);
 }
 
+/* ---- Counting moves ---- */
+
+static void append_partition(json_t *list, struct wire_string topic, int32_t index)
+{
+    json_array_append_new(list,
+                          json_pack("{so si}", "topic", tool_json_view(topic), "index", index));
+}
+
+static void note_lacked(const struct addition *addition)
+{
+    const struct admin_client *admin = addition->options->admin;
+    for (int32_t i = 0; i < admin->partition_count; i++) {
+        const struct admin_partition *partition = &admin->partitions[i];
+        if (!admin_ids_have(partition->replicas, addition->broker_id)) {
+            append_partition(addition->lacked, wire_string_from(partition->topic->name),
+                             partition->index);
+        }
+    }
+}
+
+static void note_planned(const struct addition *addition,
+                         const struct balance_cluster_response *plan)
+{
+    json_array_clear(addition->planned);
+    for (int32_t i = 0; i < plan->moves_count; i++) {
+        const struct balance_cluster_response_move *move = &plan->moves[i];
+        if (admin_ids_have((struct admin_ids){move->to, move->to_count}, addition->broker_id)) {
+            append_partition(addition->planned, move->topic, move->partition);
+        }
+    }
+}
+
+/* Leaves out the partitions of topics that were deleted meanwhile. */
+static int64_t count_partitions(const struct addition *addition, const json_t *list,
+                                bool is_on_broker)
+{
+    int64_t count = 0;
+    FOR_EACH_ITEM (item, list) {
+        const struct admin_partition *partition = admin_find_partition(
+            addition->options->admin, wire_string_from(member_text(item, "topic")),
+            (int32_t)member_number(item, "index"));
+        count += partition != NULL &&
+                 admin_ids_have(partition->replicas, addition->broker_id) == is_on_broker;
+    }
+    return count;
+}
+
 /* ---- Moving replicas ---- */
 
 /* Orders the moves.  The balancer evens nothing out while a broker starts, as the new one may still
  * do, so this function repeats the order until the tool's timeout. */
-static int order_moves(const struct tool_options *options, struct balance_exchange *exchange)
+static int order_moves(const struct addition *addition, struct balance_exchange *exchange)
 {
+    const struct tool_options *options = addition->options;
     int64_t end_ms = units_monotonic_ms() + options->timeout_ms;
     int status = TOOL_DONE;
     do {
         status = cluster_balance_ask(options, exchange, BALANCE_APPLY);
     } while (status == TOOL_DONE && exchange->response.awaited_broker != 0 &&
              units_monotonic_ms() < end_ms && progress_pause(POLL_MS));
+    if (status == TOOL_DONE) {
+        note_planned(addition, &exchange->response);
+    }
     return status;
 }
 
@@ -126,7 +179,7 @@ static int follow_moves(const struct addition *addition, struct balance_exchange
         }
         progress_show("broker %d: %d of %d replicas to move", addition->broker_id, left, planned);
         status = news->state == BALANCE_NO_ORDER /* the controller leader has changed */
-                     ? order_moves(addition->options, exchange)
+                     ? order_moves(addition, exchange)
                      : cluster_balance_ask(addition->options, exchange, BALANCE_TELL_PROGRESS);
         if (left != news->move_count + news->running_count) {
             left = news->move_count + news->running_count;
@@ -137,55 +190,24 @@ static int follow_moves(const struct addition *addition, struct balance_exchange
     return status == TOOL_DONE ? cluster_balance_judge(news) : status;
 }
 
-/* Loads the metadata, and counts the broker's replicas.  Returns -1 after a message. */
-static int64_t count_replicas(const struct addition *addition)
-{
-    struct admin_client *admin = addition->options->admin;
-    int64_t count = admin_connect(admin) ? 0 : -1;
-    for (int32_t i = 0; count >= 0 && i < admin->partition_count; i++) {
-        count += admin_ids_have(admin->partitions[i].replicas, addition->broker_id);
-    }
-    return count;
-}
-
-/* Returns the topic of each move that brings the broker a replica.  The caller releases the list.
- */
-static json_t *list_arrivals(const struct balance_cluster_response *plan, int32_t broker_id)
-{
-    json_t *topics = json_array();
-    for (int32_t i = 0; i < plan->moves_count; i++) {
-        const struct balance_cluster_response_move *move = &plan->moves[i];
-        if (admin_ids_have((struct admin_ids){move->to, move->to_count}, broker_id) &&
-            !admin_ids_have((struct admin_ids){move->from, move->from_count}, broker_id)) {
-            json_array_append_new(topics, tool_json_view(move->topic));
-        }
-    }
-    return topics;
-}
-
 static int move_replicas(struct addition *addition)
 {
     struct balance_exchange exchange = {0};
-    int64_t before = count_replicas(addition);
-    if (before < 0 || order_moves(addition->options, &exchange) != TOOL_DONE) {
+    if (!admin_connect(addition->options->admin)) {
         return TOOL_FAILED;
     }
-    json_t *arrivals = list_arrivals(&exchange.response, addition->broker_id);
-    int64_t after = -1;
-    if (follow_moves(addition, &exchange) == TOOL_DONE) {
-        progress_pause(POLL_MS); /* the broker that responds may learn of the last move later */
-        after = count_replicas(addition);
+    note_lacked(addition);
+    if (order_moves(addition, &exchange) != TOOL_DONE ||
+        follow_moves(addition, &exchange) != TOOL_DONE) {
+        return TOOL_FAILED;
     }
-    int64_t planned = 0; /* without topics that were deleted meanwhile */
-    FOR_EACH_ITEM (topic, arrivals) {
-        planned += after >= 0 &&
-                   admin_find_partition(addition->options->admin,
-                                        wire_string_from(json_string_value(topic)), 0) != NULL;
+    progress_pause(POLL_MS); /* the broker that responds may learn of the last move later */
+    if (!admin_connect(addition->options->admin)) {
+        return TOOL_FAILED;
     }
-    json_decref(arrivals);
-    addition->moved = after > before ? after - before : 0;
-    addition->cancelled = planned > addition->moved ? planned - addition->moved : 0;
-    return after < 0 ? TOOL_FAILED : TOOL_DONE;
+    addition->moved = count_partitions(addition, addition->lacked, true);
+    addition->cancelled = count_partitions(addition, addition->planned, false);
+    return TOOL_DONE;
 }
 
 static void print_outcome(const struct addition *addition)
@@ -215,7 +237,11 @@ static int run_cluster_add(const struct tool_options *options)
     addition.broker_id = (int32_t)broker_id;
     int status = wait_until_live(options, broker_id);
     if (status == TOOL_DONE && !tool_has_flag(options, "--no-move")) {
+        addition.lacked = json_array();
+        addition.planned = json_array();
         status = move_replicas(&addition);
+        json_decref(addition.lacked);
+        json_decref(addition.planned);
     }
     if (status == TOOL_DONE) {
         print_outcome(&addition);

@@ -220,6 +220,22 @@ def test_an_addition_skips_a_topic_that_is_deleted_meanwhile(three):
     assert (addition.communicate()[0], addition.returncode) == (b"broker 4: added, 0 replicas moved\n", 0)
 
 
+@pytest.mark.parametrize("change", ["created", "deleted"])
+def test_an_addition_counts_only_its_own_moves(held_up, change):
+    if change == "deleted":
+        held_up.create_topic("other", 2, 4)
+    addition = held_up.start_tool("cluster", "add", 4, "-o", "json", stdout=subprocess.PIPE)
+    wait_for(lambda: any(4 in on for on in holders(held_up, "free").values()), "the other topic moves")
+    wait_for(lambda: {row["topic"] for row in moving(held_up)} == {"stuck"}, "what can move has moved")
+    if change == "deleted":
+        held_up.tool("topic", "delete", "other")
+    else:
+        held_up.create_topic("other", 2, 4)
+    moved = sum(4 in on for on in holders(held_up, "free").values())
+    held_up.tool("topic", "delete", "stuck")
+    assert json.loads(addition.communicate()[0]) == {"broker": 4, "outcome": "added", "moved": moved, "cancelled": 0}
+
+
 def test_a_cancelled_addition_moves_nothing(held_up):
     addition = held_up.start_tool("cluster", "add", 4, "-o", "json", stdout=subprocess.PIPE)
     wait_for(lambda: any(4 in on for on in holders(held_up, "free").values()), "the other topic moves")
