@@ -237,17 +237,29 @@ static void unload(struct log_segment *segment)
     log_index_init(&segment->index, interval_bytes, segment->size_bytes);
 }
 
-void log_cache_loaded(struct log *log, const struct log_segment *segment)
+static uint64_t last_use_ns(const struct log_segment *segment)
+{
+    return segment->read_ns > segment->appended_ns ? segment->read_ns : segment->appended_ns;
+}
+
+void log_cache_loaded(struct log *log, struct log_segment *segment)
 {
     require(!segment->is_loading);
-    uint32_t loaded = 0;
-    for (size_t i = log->segment_count; i > 0; i--) {
-        struct log_segment *other = log->segments[i - 1];
+    struct log_segment *recent[LOG_OPEN_CLOSED_SEGMENTS_MAX]; /* the latest use first */
+    uint32_t count = 0;
+    segment->read_ns = io_now_ns(log->stream->loop);
+    for (size_t i = 0; i < log->segment_count; i++) {
+        struct log_segment *other = log->segments[i];
         if (other->file == NULL || other == segment || is_kept(log, other)) {
             continue;
         }
-        if (++loaded >= LOG_OPEN_CLOSED_SEGMENTS_MAX) {
-            unload(other);
+        uint32_t place = count++;
+        for (; place > 0 && last_use_ns(recent[place - 1]) <= last_use_ns(other); place--) {
+            recent[place] = recent[place - 1];
+        }
+        recent[place] = other;
+        if (count == LOG_OPEN_CLOSED_SEGMENTS_MAX) {
+            unload(recent[--count]);
         }
     }
     log_cache_touch(log);

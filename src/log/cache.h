@@ -37,8 +37,9 @@ void log_cache_drop_below(struct log *log, uint64_t offset);
 void log_cache_saved(struct log *log);
 /* Trims the tails of the whole stream to their budget. */
 void log_cache_trim(struct log_stream *stream);
-/* Closes files and frees indexes of the oldest other closed segments after this one was loaded. */
-void log_cache_loaded(struct log *log, const struct log_segment *segment);
+/* Makes room for a segment that was loaded: closes the files and frees the indexes of the closed
+ * segments that were used least recently. */
+void log_cache_loaded(struct log *log, struct log_segment *segment);
 /* Removes the log from the list; its unsaved entries stay in memory. */
 void log_cache_forget(struct log *log);
 

@@ -201,6 +201,7 @@ static int fetch_file(struct log *log, uint64_t offset, uint64_t limit_offset, u
     struct log_segment *segment = log_segment_of_offset(log, offset);
     uint64_t saved = log_segment_saved_bytes(log, segment);
     ensure(saved <= segment->size_bytes);
+    segment->read_ns = io_now_ns(log->stream->loop);
     bool cached_only = wait->attempts < ATTEMPTS_MAX;
     struct log_scan scan;
     struct wire_batch head;

@@ -259,6 +259,8 @@ bool log_term_end_offset(const struct log *log, uint64_t term, uint64_t *term_fo
 uint64_t log_size_bytes(const struct log *log);
 /* Returns the size of the segments that hold any offset in [first_offset, end_offset). */
 uint64_t log_size_around(const struct log *log, uint64_t first_offset, uint64_t end_offset);
+/* Returns the end of the segment that holds the offset, or UINT64_MAX when none does. */
+uint64_t log_segment_end(const struct log *log, uint64_t offset);
 
 /* ---- Reading ---- */
 

@@ -124,6 +124,12 @@ uint64_t log_size_around(const struct log *log, uint64_t first_offset, uint64_t 
     return size_bytes;
 }
 
+uint64_t log_segment_end(const struct log *log, uint64_t offset)
+{
+    bool is_held = offset >= log->history.start_offset && offset < log->next_offset;
+    return is_held ? log_segment_of_offset(log, offset)->end_offset : UINT64_MAX;
+}
+
 /* Updates the largest timestamp with the part of a segment below limit_offset, as far as memory
  * knows it: up to the last index entry, and batch by batch in the tail. */
 static void max_timestamp_below(const struct log *log, const struct log_segment *segment,

@@ -60,6 +60,7 @@ struct log_segment {
     bool has_logged_failure;
     uint64_t flush_number; /* number of the newest flush that syncs the segment */
     struct list waiters;   /* of struct log_wait, until the load ends */
+    uint64_t read_ns;      /* time of the last load or fetch */
     uint64_t check_number; /* unique among all segments of the stream; 0: not assigned yet */
     /* The last batch that a read from the file has reached.  The next read often continues there.
      */

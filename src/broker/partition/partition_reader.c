@@ -29,12 +29,17 @@ enum read_outcome read_outcome_of_log(const struct partition *partition, int res
 
 /* ---- Fetches ---- */
 
-/* The log takes only a limit that cuts no batch, so this looks up the last wanted batch first. */
+/* The log takes only a limit that cuts no batch, so this looks up the last wanted batch first.  It
+ * does so only within the first segment: a fetch that needs two segments loaded at once may never
+ * end, if other readers make the log unload one while the other is loading. */
 static int fetch_local(struct log *log, const struct partition_fetch *fetch,
                        struct log_fetched *fetched)
 {
     uint64_t limit_offset = fetch->limit_offset;
-    if (fetch->end_offset < limit_offset) {
+    uint64_t segment_end = log_segment_end(log, fetch->offset);
+    if (fetch->end_offset < limit_offset && segment_end <= fetch->end_offset) {
+        limit_offset = segment_end;
+    } else if (fetch->end_offset < limit_offset) {
         int result =
             log_fetch(log, fetch->end_offset - 1, limit_offset, 1, fetched, fetch->end_wait);
         if (result != 0) {

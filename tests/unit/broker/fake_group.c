@@ -33,6 +33,8 @@ struct log {
     } terms[16];
     uint32_t term_count;
     uint32_t unloaded_reads;
+    bool is_crowded;
+    uint64_t loaded_offset; /* of a crowded log */
     struct list loading;
 };
 
@@ -200,6 +202,11 @@ void fake_group_set_joining(struct replica_group *group, bool is_joining)
 void fake_group_unload(struct replica_group *group, uint32_t reads)
 {
     group->log.unloaded_reads = reads;
+}
+
+void fake_group_crowd(struct replica_group *group)
+{
+    group->log.is_crowded = true;
 }
 
 void fake_group_load(struct replica_group *group)
@@ -584,8 +591,9 @@ int log_fetch(struct log *log, uint64_t offset, uint64_t limit_offset, uint64_t 
     if (offset < log->start_offset || offset > limit_offset) {
         return -ERANGE;
     }
-    if (log->unloaded_reads > 0) {
-        log->unloaded_reads--;
+    if (log->unloaded_reads > 0 || (log->is_crowded && log->loaded_offset != offset)) {
+        log->unloaded_reads -= log->unloaded_reads > 0;
+        log->loaded_offset = offset;
         list_node_init(&wait->node);
         list_append(&log->loading, &wait->node);
         return -EAGAIN;
@@ -674,6 +682,13 @@ bool log_max_timestamp(const struct log *log, uint64_t limit_offset, int64_t *ti
 uint64_t log_size_bytes(const struct log *log)
 {
     return log->next_offset;
+}
+
+uint64_t log_segment_end(const struct log *log, uint64_t offset)
+{
+    return offset >= log->next_offset ? UINT64_MAX
+           : log->is_crowded          ? offset + 1
+                                      : log->next_offset;
 }
 
 /* No partition is tiered here; test_tier_leader.c has a log for that. */

@@ -45,6 +45,8 @@ void fake_group_set_matched(struct replica_group *group, bool is_matched);
 void fake_group_set_joining(struct replica_group *group, bool is_joining);
 /* Lets the next reads wait for the disk until fake_group_load(). */
 void fake_group_unload(struct replica_group *group, uint32_t reads);
+/* Makes each offset a segment, of which only one stays loaded, as beside many other readers. */
+void fake_group_crowd(struct replica_group *group);
 void fake_group_load(struct replica_group *group);
 void fake_group_drop_before(struct replica_group *group, uint64_t offset);
 /* Returns how often the partition proposed a new log start. */

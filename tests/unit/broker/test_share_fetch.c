@@ -21,6 +21,7 @@ struct bench {
     struct exchange exchange;
     struct share_scatter scatter;
     struct share_item *item;
+    int32_t records_max;
     bool is_gathered;
     int32_t acquired_count;
 };
@@ -41,7 +42,7 @@ static void answer_store(struct bench *bench, enum wire_error error)
 /* Makes a share-partition that begins at the end of its empty log, and then two batches. */
 static void open_bench(struct bench *bench)
 {
-    *bench = (struct bench){0};
+    *bench = (struct bench){.records_max = 1};
     fixture_open(&bench->fixture);
     struct broker_shard *shard = &bench->fixture.shard;
     bench->fixture.config.share_lock.default_ms = 1000000;
@@ -78,7 +79,7 @@ static void gathered(struct scatter *scatter)
     share_item_withhold(bench->item, bench->item->head.error);
 }
 
-/* Asks for one record, and accepts the first one if told so. */
+/* Asks for records, and accepts the first one if told so. */
 static void fetch(struct bench *bench, bool accepts)
 {
     static const int8_t accept = SHARE_ACCEPT;
@@ -91,7 +92,7 @@ static void fetch(struct bench *bench, bool accepts)
                                        .fetches = true};
     scatter->holder = (struct share_holder){1, 1};
     scatter->first = bench->item;
-    scatter->records_max = 1;
+    scatter->records_max = bench->records_max;
     scatter->bytes_max = 1 << 20;
     atomic_store(&scatter->acquirer, NULL);
     bench->is_gathered = false;
@@ -182,6 +183,23 @@ static void a_fetch_waits_for_the_disk(void **state)
     close_bench(&bench);
 }
 
+static void a_fetch_needs_only_one_segment_at_a_time(void **state)
+{
+    (void)state;
+    struct bench bench;
+    begin_work(&bench);
+    exchange_produce(&bench.fixture.shard, "jobs", &(struct batch_spec){0});
+    exchange_produce(&bench.fixture.shard, "jobs", &(struct batch_spec){0});
+    fake_group_commit_all(bench.group);
+    fake_group_crowd(bench.group);
+    bench.records_max = 2;
+    fetch(&bench, false);
+    fake_group_load(bench.group);
+    answer_store(&bench, WIRE_ERROR_NONE);
+    expect(&bench, 1, WIRE_ERROR_NONE);
+    close_bench(&bench);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -190,6 +208,7 @@ int main(void)
         cmocka_unit_test(an_acknowledgement_waits_until_it_is_stored),
         cmocka_unit_test(a_fenced_acknowledgement_takes_its_records_along),
         cmocka_unit_test(a_fetch_waits_for_the_disk),
+        cmocka_unit_test(a_fetch_needs_only_one_segment_at_a_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -280,6 +280,47 @@ static void test_pages_stay_for_a_follower_that_is_served_from_the_file(void **s
     assert_false(next_append_leaves_the_page_cache());
 }
 
+static void look_again(struct log_wait *wait)
+{
+    (void)wait;
+}
+
+/* Returns true when the fetch had to wait for the disk. */
+static bool fetch_waits(uint64_t offset)
+{
+    struct log_wait wait = {.resume = look_again};
+    struct log_fetched fetched;
+    bool has_waited = false;
+    fake_advance_ms(1);
+    while (log_fetch(fixture.log, offset, log_next_offset(fixture.log), 1, &fetched, &wait) ==
+           -EAGAIN) {
+        has_waited = true;
+        fake_run();
+    }
+    assert_int_equal(fetched.length_bytes, FIXTURE_BATCH_BYTES);
+    log_fetched_release(&fetched);
+    return has_waited;
+}
+
+static void test_readers_of_old_segments_do_not_unload_each_other(void **state)
+{
+    (void)state;
+    struct log_options small = options;
+    small.segment_bytes = FIXTURE_BATCH_BYTES;
+    log_set_options(fixture.log, &small);
+    fixture_append_batches(1, 3 * LOG_OPEN_CLOSED_SEGMENTS_MAX);
+    assert_int_equal(fixture_submit(0), 0);
+    fixture_close();
+    assert_int_equal(fixture_open(&small), 0);
+    for (uint64_t i = 2 * LOG_OPEN_CLOSED_SEGMENTS_MAX; i > 0; i--) {
+        assert_true(fetch_waits((i - 1) * FIXTURE_RECORDS));
+    }
+    for (uint64_t i = 0; i < LOG_OPEN_CLOSED_SEGMENTS_MAX; i++) {
+        assert_false(fetch_waits(i * FIXTURE_RECORDS));
+    }
+    assert_true(fetch_waits((uint64_t)LOG_OPEN_CLOSED_SEGMENTS_MAX * FIXTURE_RECORDS));
+}
+
 int main(void)
 {
     fixture_silence_errors();
@@ -298,6 +339,8 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(
             test_a_busy_stream_frees_spare_jobs_and_completes_its_writes, begin, end),
+        cmocka_unit_test_setup_teardown(test_readers_of_old_segments_do_not_unload_each_other,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(test_a_burst_of_votes_is_freed_too, begin, end),
         cmocka_unit_test_setup_teardown(test_a_busy_stream_shrinks_seldom_but_an_idle_one_at_once,
                                         begin, end),
