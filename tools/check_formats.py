@@ -79,7 +79,7 @@ CODECS = (
     Codec("share-snapshot", "SNAPSHOT_VERSION", "share/table.c"),
     Codec("share-records", "(KEY|VALUE|FIELDS)_VERSION", "share/records.c", enums="stored_state"),
     Codec("share-window", LEVEL, "share/window_codec.c", "kind_of.*|window_checkpoint_id", enums="share_outcome"),
-    Codec("late-records", "NOTE_KIND", "broker/partition/late_records.c broker/partition/noted_offsets.c",
+    Codec("late-records", r"NOTE_KIND_\w+", "broker/partition/late_records.c broker/partition/noted_offsets.c",
           rows=r"\.snapshot_mark = .*"),
     Codec("queue-starts", "NOTE_KIND", "broker/partition/queue_starts.c broker/partition/noted_offsets.c",
           rows=r"\.snapshot_mark = .*"),

@@ -161,7 +161,7 @@ static const struct topic_config_row rows[] = {
          "Size of a partition above which its oldest segments are deleted. Negative: no limit."),
     LONG("retention.ms", "log.retention.ms", "604800000", -1, MAX, true,
          "Age of its newest record at which a segment is deleted. -1: no limit. With 7 days or "
-         "more, a record stays for at least 6 days after its arrival."),
+         "more, no record expires within 6 days of being produced."),
     INT("segment.bytes", "log.segment.bytes", "1073741824", 14, INT32_MAX, true,
         "Size at which the log closes a segment and begins the next."),
     INT("segment.index.bytes", "log.index.size.max.bytes", "10485760", 4, INT32_MAX, false,

@@ -13,7 +13,8 @@
  * its hold ends altogether.
  *
  * A hold never takes up a record that is overdue already, and a reset of the group does not renew
- * the period.  So whatever readers do, a record outlasts its retention by at most two periods.
+ * the period.  So whatever readers do, a record outlasts its retention by at most two periods.  For
+ * a record that arrives with an old timestamp, they count from the end of its own hold.
  *
  * Locality: plain data.
  */

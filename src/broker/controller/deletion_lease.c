@@ -124,6 +124,14 @@ static void renew(struct broker_shard *shard)
     }
 }
 
+/* The first records can come before the next tick, and their ages count from the common time. */
+static void learn_time(struct broker_shard *shard)
+{
+    if (shard->majority_lead_ms == 0) {
+        renew(shard);
+    }
+}
+
 /* A broker that has started on a full disk should soon be able to delete. */
 static uint64_t pause_ns(const struct broker_shard *shard)
 {
@@ -133,6 +141,7 @@ static uint64_t pause_ns(const struct broker_shard *shard)
 const struct shard_service deletion_lease_service = {
     .name = "deletion_lease",
     .is_for_shard_0 = true,
+    .end_turn = learn_time,
     .tick = renew,
     .next_tick_ns = pause_ns,
 };

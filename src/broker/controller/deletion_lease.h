@@ -7,8 +7,8 @@
  *
  * - Its metadata may lack a change of configs.  A committed change is in the logs of a majority of
  *   the controllers.  A broker that has applied all that a majority has therefore knows every
- * change from before its pings, and may delete for METADATA_WAIT_NS after them.  The response to a
- * change waits as long for a broker that has not applied it (metadata_wait.h).
+ *   change from before its pings, and may delete for METADATA_WAIT_NS after them.  The response to
+ *   a change waits as long for a broker that has not applied it (metadata_wait.h).
  * - Its clock may be wrong.  Ages count at most by the clocks of most brokers (cluster_time.h), and
  *   the timestamps that it gives are not behind those clocks.
  * - Its config file may have other topic_defaults.  A default removes a record only if the files of

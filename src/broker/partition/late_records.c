@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0
  *
- * late_records.c -- see late_records.h.  The times in the list are times of arrival.
+ * late_records.c -- see late_records.h.
+ *
+ * With one wrong clock of two, nobody knows which is right, and either may be set at any moment.
+ * So an arrival is noted twice, by the earliest and by the latest time that it may be.  Its hold
+ * ends when both of these clocks have advanced by HOLD_MS.
  */
 #include "broker/partition/late_records.h"
 
+#include "base/min_max.h"
 #include "broker/identity/data_directory.h"
 #include "broker/partition/noted_offsets.h"
 #include "broker/partition/partition_hold.h"
@@ -11,94 +16,144 @@
 #include "broker/state/broker_shard.h"
 #include "broker/state/data_age.h"
 
-#define NOTE_KIND 19
+#include <string.h>
+
+#define NOTE_KIND_EARLIEST 19
+#define NOTE_KIND_LATEST 20
 #define DAY_MS (24 * 3600 * 1000LL) /* one note covers the arrivals of this time */
 #define HOLD_MS (7 * DAY_MS)
+/* The time of arrival while the clock may be behind.  It holds until a later note replaces it. */
+#define UNDATED_MS (INT64_MAX / 2)
 
+enum clock { EARLIEST, LATEST, CLOCKS };
+
+/* Returns one list for each clock. */
 static struct noted_offsets *arrivals_of(const struct partition *partition)
 {
     return partition_attached(partition, &late_records_feature);
 }
 
-/* Proposes a note, unless one of the same day covers the end of the log. */
-static enum replica_result note_arrival(struct partition *partition)
+static int64_t present_ms(const struct broker_shard *shard, enum clock clock)
 {
-    struct noted_offsets *arrivals = partition_attach(partition, &late_records_feature);
-    int64_t now_ms = data_age_birth_ms(partition->shard);
-    int64_t noted_ms =
-        arrivals->proposed_ms != 0 ? arrivals->proposed_ms : noted_offsets_last_ms(arrivals);
-    if (noted_ms > now_ms - DAY_MS && noted_ms < now_ms + DAY_MS) {
+    struct time_range present = data_age_present(shard);
+    return (clock == EARLIEST ? present.earliest_ms : present.latest_ms) + shard->age_lead_ms;
+}
+
+static int64_t last_noted_ms(const struct noted_offsets *list)
+{
+    return list->proposed_ms != 0 ? list->proposed_ms : noted_offsets_last_ms(list);
+}
+
+static bool may_be_behind(const struct partition *partition)
+{
+    return data_age_may_be_behind(partition->shard,
+                                  last_noted_ms(&arrivals_of(partition)[EARLIEST]));
+}
+
+/* Proposes a note, unless one of the same day covers the end of the log. */
+static enum replica_result note_arrival(struct partition *partition, enum clock clock,
+                                        int64_t time_ms)
+{
+    struct noted_offsets *list = &arrivals_of(partition)[clock];
+    if (llabs(last_noted_ms(list) - time_ms) < DAY_MS) {
         return REPLICA_OK;
     }
-    return noted_offsets_propose(arrivals, partition->group, NOTE_KIND, now_ms);
+    return noted_offsets_propose(
+        list, partition->group, clock == EARLIEST ? NOTE_KIND_EARLIEST : NOTE_KIND_LATEST, time_ms);
 }
 
 /* retention.ms does not matter here, because it may change before the hold ends. */
 enum replica_result late_records_note(struct partition *partition, int64_t timestamp_ms)
 {
-    bool is_late = timestamp_ms >= 0 &&
-                   timestamp_ms < data_age_common_ms(partition->shard) - DAY_MS &&
-                   partition->shard->data_format >= DATA_FORMAT_SAFE_DEFAULTS;
-    return is_late ? note_arrival(partition) : REPLICA_OK;
+    const struct broker_shard *shard = partition->shard;
+    if (timestamp_ms < 0 || timestamp_ms >= data_age_present(shard).latest_ms - DAY_MS ||
+        shard->data_format < DATA_FORMAT_SAFE_DEFAULTS) {
+        return REPLICA_OK;
+    }
+    (void)partition_attach(partition, &late_records_feature);
+    bool is_undated = may_be_behind(partition);
+    enum replica_result result = REPLICA_OK;
+    for (enum clock clock = EARLIEST; clock < CLOCKS && result == REPLICA_OK; clock++) {
+        result = note_arrival(partition, clock, is_undated ? UNDATED_MS : present_ms(shard, clock));
+    }
+    return result;
 }
 
 /* ---- The feature ---- */
 
-/* A note replaces those with a later time, which a clock that was ahead has made, and takes over
- * their records. */
+/* A note replaces those with a later time, and takes over their records. */
 static void apply_note(struct partition *partition, const uint8_t *note, size_t length)
 {
-    struct noted_offsets *arrivals = arrivals_of(partition);
+    struct noted_offsets *list =
+        &arrivals_of(partition)[note[0] == NOTE_KIND_EARLIEST ? EARLIEST : LATEST];
     struct noted_offset arrival;
     if (!noted_offset_read(&arrival, note, length)) {
         return;
     }
-    while (arrivals->count > 0 && noted_offsets_last_ms(arrivals) > arrival.time_ms) {
-        arrival.offset = arrivals->at[--arrivals->count].offset;
+    while (list->count > 0 && noted_offsets_last_ms(list) > arrival.time_ms) {
+        arrival.offset = list->at[--list->count].offset;
     }
-    noted_offsets_append(arrivals, arrival);
+    noted_offsets_append(list, arrival);
 }
 
 static struct buf *snapshot_write(struct partition *partition)
 {
-    return noted_offsets_write(arrivals_of(partition));
+    return noted_offsets_write(arrivals_of(partition), CLOCKS);
 }
 
 static bool snapshot_restore(struct partition *partition, struct wire_cursor *cursor)
 {
-    return noted_offsets_restore(arrivals_of(partition), cursor);
+    return noted_offsets_restore(&arrivals_of(partition)[EARLIEST], cursor) &&
+           noted_offsets_restore(&arrivals_of(partition)[LATEST], cursor);
 }
 
 static void reset(struct partition *partition)
 {
-    *arrivals_of(partition) = (struct noted_offsets){0};
+    memset(arrivals_of(partition), 0, late_records_feature.state_bytes);
 }
 
 static void leadership_changed(struct partition *partition, bool has_lost)
 {
-    noted_offsets_leadership_changed(arrivals_of(partition), has_lost);
+    noted_offsets_leadership_changed(&arrivals_of(partition)[EARLIEST], has_lost);
+    noted_offsets_leadership_changed(&arrivals_of(partition)[LATEST], has_lost);
 }
 
-/* Replaces the note of a clock that was far ahead, which would otherwise hold the log for years. */
+/* Replaces an undated note, and that of a clock which was far ahead.  Either would otherwise hold
+ * the log for years. */
 static void retained(struct partition *partition, const struct log_retention *total, int64_t now_ms)
 {
     (void)total;
     (void)now_ms;
-    if (partition->leadership.is_leader && data_age_has_lease(partition->shard) &&
-        noted_offsets_last_ms(arrivals_of(partition)) > data_age_birth_ms(partition->shard)) {
-        (void)note_arrival(partition); /* or at the next visit */
+    if (!partition->leadership.is_leader || !data_age_has_lease(partition->shard) ||
+        may_be_behind(partition)) {
+        return;
+    }
+    for (enum clock clock = EARLIEST; clock < CLOCKS; clock++) {
+        int64_t time_ms = present_ms(partition->shard, clock);
+        int64_t noted_ms = noted_offsets_last_ms(&arrivals_of(partition)[clock]);
+        if (noted_ms == UNDATED_MS) { /* from just after a start, so before any advance-clock */
+            time_ms -= partition->shard->age_lead_ms;
+        }
+        if (noted_ms > time_ms) {
+            (void)note_arrival(partition, clock, time_ms); /* or at the next visit */
+        }
     }
 }
 
 /* Retention drops only segments that a snapshot covers.  So a replica that has just started knows
- * the note of every batch that it could drop. */
+ * the note of every batch that it could drop.  The age clock stands in for the earliest time here,
+ * because it follows no short jump ahead. */
 uint64_t late_records_held_offset(const struct partition *partition)
 {
     const struct noted_offsets *arrivals = arrivals_of(partition);
     if (arrivals == NULL || partition->rules.retention.ms < HOLD_MS) {
         return PARTITION_NO_HOLD;
     }
-    int64_t offset = noted_offsets_since(arrivals, data_age_time_ms(partition->shard) - HOLD_MS);
+    struct broker_shard *shard = partition->shard;
+    int64_t by_earliest =
+        noted_offsets_since(&arrivals[EARLIEST], data_age_time_ms(shard) - HOLD_MS);
+    int64_t by_latest = noted_offsets_since(&arrivals[LATEST], present_ms(shard, LATEST) - HOLD_MS);
+    int64_t offset = min_i64(by_earliest, by_latest);
     return offset == INT64_MAX ? PARTITION_NO_HOLD
                                : partition_hold_against_age(partition, (uint64_t)offset);
 }
@@ -110,8 +165,8 @@ static uint64_t hold(const struct partition *partition, enum partition_removal r
 
 const struct partition_feature late_records_feature = {
     .name = "late-records",
-    .state_bytes = sizeof(struct noted_offsets),
-    .note_kinds = 1u << NOTE_KIND,
+    .state_bytes = CLOCKS * sizeof(struct noted_offsets),
+    .note_kinds = 1u << NOTE_KIND_EARLIEST | 1u << NOTE_KIND_LATEST,
     .snapshot_mark = -6,
     .note = apply_note,
     .snapshot_write = snapshot_write,

@@ -5,12 +5,13 @@
  * Retention goes by timestamps.  So it would delete a backfill, or the records of a producer that
  * counts in seconds, minutes after their acknowledgement.  With the default retention.ms of seven
  * days or a longer one, every record stays for at least six days after its arrival instead.  A
- * shorter retention.ms is somebody's choice, and goes by timestamps alone.
+ * shorter retention.ms is somebody's choice, and goes by timestamps alone.  retention.bytes deletes
+ * records of any age.
  *
  * The time of arrival stands in a note, and not in a file's time, so that all replicas agree on it,
  * also one that is refilled later.  The leader puts a note in front of the first batch of each day
  * whose timestamps are more than a day old.  Producers whose timestamps are the present time cause
- * no note.
+ * no note, unless the brokers' clocks are more than a day apart.
  *
  * Locality: the shard of the partition.
  */

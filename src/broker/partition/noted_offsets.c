@@ -4,7 +4,7 @@
  *
  *     kind 1, time 8, offset 8
  *
- * The section of a snapshot has a count of 4 bytes, and that many pairs of time and offset.
+ * A list in a snapshot has a count of 4 bytes, and that many pairs of time and offset.
  */
 #include "broker/partition/noted_offsets.h"
 
@@ -81,16 +81,21 @@ int64_t noted_offsets_last_ms(const struct noted_offsets *list)
     return list->count > 0 ? list->at[list->count - 1].time_ms : 0;
 }
 
-struct buf *noted_offsets_write(const struct noted_offsets *list)
+struct buf *noted_offsets_write(const struct noted_offsets *lists, size_t list_count)
 {
-    if (list->count == 0) {
-        return NULL;
-    }
     struct wire_writer writer;
-    wire_writer_init(&writer, sizeof *list);
-    wire_write_int32(&writer, list->count);
-    for (int32_t i = 0; i < list->count; i++) {
-        write_entry(&writer, list->at[i]);
+    bool has_entries = false;
+    wire_writer_init(&writer, list_count * sizeof *lists);
+    for (const struct noted_offsets *list = lists; list < lists + list_count; list++) {
+        has_entries = has_entries || list->count > 0;
+        wire_write_int32(&writer, list->count);
+        for (int32_t i = 0; i < list->count; i++) {
+            write_entry(&writer, list->at[i]);
+        }
+    }
+    if (!has_entries) {
+        wire_writer_free(&writer);
+        return NULL;
     }
     return wire_writer_take(&writer);
 }

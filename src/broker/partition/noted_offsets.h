@@ -45,9 +45,9 @@ int64_t noted_offsets_since(const struct noted_offsets *list, int64_t time_ms);
 /* Returns 0 for an empty list. */
 int64_t noted_offsets_last_ms(const struct noted_offsets *list);
 
-/* Returns the section of a snapshot, or NULL for an empty list. */
-struct buf *noted_offsets_write(const struct noted_offsets *list);
-/* Fills an empty list.  Returns false when the section is not valid. */
+/* Returns the section of a snapshot with these lists, or NULL when all are empty. */
+struct buf *noted_offsets_write(const struct noted_offsets *lists, size_t list_count);
+/* Fills an empty list with the next one of a section.  Returns false when that is not valid. */
 bool noted_offsets_restore(struct noted_offsets *list, struct wire_cursor *cursor);
 
 #endif

@@ -49,7 +49,7 @@ static void apply_note(struct partition *partition, const uint8_t *note, size_t 
 
 static struct buf *snapshot_write(struct partition *partition)
 {
-    return noted_offsets_write(starts_of(partition));
+    return noted_offsets_write(starts_of(partition), 1);
 }
 
 static bool snapshot_restore(struct partition *partition, struct wire_cursor *cursor)

@@ -9,6 +9,7 @@
 
 #define RETRY_MS 1000
 #define CLOCK_TOLERANCE_MS 1000 /* covers the round trip with which the other clocks are read */
+#define STEP_BACK_MS_MIN (3600 * 1000)
 
 /* Returns the time of most brokers' clocks, or own_ms while that is unknown. */
 static int64_t majority_time_ms(const struct broker_shard *shard, int64_t own_ms)
@@ -32,16 +33,24 @@ int64_t data_age_stamp_ms(const struct broker_shard *shard)
     return wall_ms > limit_ms ? wall_ms : limit_ms;
 }
 
-int64_t data_age_common_ms(const struct broker_shard *shard)
+struct time_range data_age_present(const struct broker_shard *shard)
 {
-    return majority_time_ms(shard, io_wall_ms(shard->loop)) + shard->majority_spread_ms;
+    int64_t earliest_ms = majority_time_ms(shard, io_wall_ms(shard->loop));
+    return (struct time_range){earliest_ms, earliest_ms + shard->majority_spread_ms};
 }
 
-int64_t data_age_birth_ms(struct broker_shard *shard)
+bool data_age_may_be_behind(const struct broker_shard *shard, int64_t seen_ms)
 {
-    int64_t common_ms = data_age_common_ms(shard) + shard->age_lead_ms;
-    int64_t time_ms = data_age_time_ms(shard);
-    return common_ms > time_ms ? common_ms : time_ms;
+    if (shard->majority_lead_ms == 0) {
+        return true;
+    }
+    int64_t alive_ms = shard->broker->directory.alive_ms;
+    int64_t latest_ms = data_age_present(shard).latest_ms + STEP_BACK_MS_MIN;
+    bool has_gone_back = seen_ms > latest_ms + shard->age_lead_ms ||
+                         (alive_ms != AGE_CLOCK_NOTHING_KNOWN && alive_ms > latest_ms);
+    uint64_t up_ms = (io_now_ns(shard->loop) - shard->metadata_loaded_ns) / NS_PER_MS;
+    return has_gone_back &&
+           up_ms + (uint64_t)shard->age_lead_ms < AGE_CLOCK_PATIENCE_NS / NS_PER_MS;
 }
 
 bool data_age_has_lease(const struct broker_shard *shard)

@@ -17,12 +17,15 @@ int64_t data_age_time_ms(struct broker_shard *shard);
 /* Returns the time with which the broker stamps data of its own: the wall clock, unless that is
  * behind the clocks of most brokers.  The others would else take new data for expired. */
 int64_t data_age_stamp_ms(const struct broker_shard *shard);
-/* Returns the wall clock of most brokers, and in doubt the latest time that it may show. */
-int64_t data_age_common_ms(const struct broker_shard *shard);
-/* Returns a time from which an age may count: that of most brokers, because the age clock lags by
- * the downtime just after a start, or that of the age clock, because the wall clock may be behind.
+/* Returns the wall clock of most brokers.  The range is wide when no majority agrees, as with one
+ * wrong clock of two.  Unlike the age clock, it does not lag by the downtime after a start. */
+struct time_range data_age_present(const struct broker_shard *shard);
+/* Returns true while data_age_present() may be far too early, so that no age may count from it:
+ * until the other brokers have told their clocks, and for AGE_CLOCK_PATIENCE_NS after a start with
+ * a clock that has gone back, since the last run or since seen_ms, which is a time of the age
+ * clock.
  */
-int64_t data_age_birth_ms(struct broker_shard *shard);
+bool data_age_may_be_behind(const struct broker_shard *shard, int64_t seen_ms);
 /* Returns true while the configs that this shard knows are proven to be those in force.  Retention
  * and compaction must not remove records otherwise (controller/deletion_lease.h). */
 bool data_age_has_lease(const struct broker_shard *shard);

@@ -4,6 +4,8 @@ import os
 import struct
 import time
 
+import pytest
+
 import mirrored
 from archiving.test_remote_reads import EARLIEST, Topic
 from cluster import wait_for
@@ -25,6 +27,13 @@ def start_after(topic, days=0):
         topic.cluster.tool("fault", "advance-clock", "--by", f"{days}d")
     topic.cluster.tool("fault", "clean", topic.name)
     return topic.offset(EARLIEST)
+
+
+def set_clock(broker, days):
+    """For the broker's next start."""
+    path = broker.directory.with_name(f"clock-{broker.number}")
+    path.write_bytes(struct.pack("qq", days * 86400, 0))
+    broker.environment.update(preloading("fault_clock"), FAULT_CLOCK_FILE=str(path))
 
 
 def test_every_replica_counts_from_the_arrival(make_cluster):
@@ -90,13 +99,56 @@ def test_a_clock_that_was_ahead_does_not_prolong_the_hold(make_cluster):
     start_after(topic, days=365)
     topic.send(["old"], first_timestamp=days_ago(60))
     cluster.kill_and_restart()  # ends the lead of the clock
-    assert [start_after(topic, days) for days in (0, 6, 2)] == [0, 0, 1]
+    assert [start_after(topic, days) for days in (1, 6, 2)] == [0, 0, 1]
 
 
-def test_one_slow_clock_beside_an_unknown_one_does_not_shorten_the_hold(make_cluster, tmp_path):
+@pytest.mark.parametrize("arrives", ["before", "meanwhile"])
+def test_starts_with_a_slow_clock_do_not_shorten_the_hold(make_cluster, arrives):
+    cluster = make_cluster(size=1, **KEYS).start()
+    topic, broker = Topic(cluster, "backfill", {"segment.bytes": "14"}), cluster.brokers[1]
+    for moment in "before", "meanwhile", "again":
+        if moment == arrives:
+            for value in "one", "two":
+                topic.send([value], first_timestamp=days_ago(60))
+        assert (start_after(topic), broker.stop()) == (0, 0)
+        set_clock(broker, 0 if moment == "again" else -30)
+        if moment == "again":
+            os.utime(broker.directory / "lock")  # stands for the five minutes after which it believes its clock
+        cluster.start()
+    assert [start_after(topic, days) for days in (1, 5, 3)] == [0, 0, 2]
+
+
+def test_a_slow_leader_that_has_not_heard_the_other_clocks_does_not_shorten_the_hold(make_cluster):
+    """It waits two seconds for the clock of the broker that is down."""
     cluster = make_cluster(leader_balance="false", **KEYS)
-    (tmp_path / "clock").write_bytes(struct.pack("qq", -30 * 86400, 0))
-    cluster.brokers[2].environment.update(preloading("fault_clock"), FAULT_CLOCK_FILE=str(tmp_path / "clock"))
+    set_clock(cluster.brokers[1], -30)
+    topic = Topic(cluster.start(), "backfill", {})
+    for number in 3, 1:
+        assert cluster.brokers[number].stop() == 0
+    cluster.brokers[1].start()
+    wait_for(lambda: cluster.tool("fault", "move-leader", topic.name, "--to", 1, check=False).returncode == 0, "the slow leader")
+    topic.send(["old"], first_timestamp=days_ago(60))
+    cluster.brokers[3].start()
+    cluster.wait_until_ready()
+    start_after(topic)
+    assert {replica["start_offset"] for replica in cluster.groups(topic.name)[0].values()} == {0}
+
+
+@pytest.mark.parametrize("age_days", [0, 60])
+def test_one_fast_clock_of_two_does_not_prolong_the_hold(make_cluster, age_days):
+    cluster = make_cluster(size=2, leader_balance="false", **KEYS)
+    set_clock(cluster.brokers[2], 365)
+    topic = Topic(cluster.start(), "plain", {})
+    if cluster.leader_of(topic.name).number != 1:
+        cluster.tool("fault", "move-leader", topic.name, "--to", 1)
+    start_after(topic)
+    topic.send(["record"], first_timestamp=days_ago(age_days))
+    assert [start_after(topic, days) for days in (6, 2)] == [0, 1]
+
+
+def test_one_slow_clock_beside_an_unknown_one_does_not_shorten_the_hold(make_cluster):
+    cluster = make_cluster(leader_balance="false", **KEYS)
+    set_clock(cluster.brokers[2], -30)
     topic, sign = Topic(cluster.start(), "backfill", {}), Topic(cluster, "sign", {"retention.ms": "1"})
     for number in 3, 1:
         assert cluster.brokers[number].stop() == 0

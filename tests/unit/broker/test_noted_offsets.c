@@ -46,7 +46,7 @@ static void a_snapshot_is_restored_whole_or_refused(void **state)
     (void)state;
     struct noted_offsets restored;
     struct noted_offsets list = list_of(NOTED_OFFSETS_MAX);
-    struct buf *section = noted_offsets_write(&list);
+    struct buf *section = noted_offsets_write(&list, 1);
     assert_true(restore(&restored, section->data, section->length_bytes));
     assert_int_equal(restored.count, NOTED_OFFSETS_MAX);
     assert_memory_equal(restored.at, list.at, sizeof list.at);
@@ -58,7 +58,7 @@ static void a_snapshot_is_restored_whole_or_refused(void **state)
     buf_release(section);
 
     list.at[5].time_ms = list.at[4].time_ms - 1;
-    section = noted_offsets_write(&list);
+    section = noted_offsets_write(&list, 1);
     assert_false(restore(&restored, section->data, section->length_bytes));
     buf_release(section);
 }
