@@ -32,7 +32,8 @@ static bool may_have_empty_batches(const struct log *log, uint64_t offset, uint6
 int log_fetch_records(struct log *log, uint64_t offset, uint64_t limit_offset, uint64_t bytes_max,
                       struct log_fetched *fetched, struct log_wait *wait)
 {
-    bool goes_on = wait->passed_to > 0 && wait->passed_from == offset;
+    bool goes_on =
+        wait->passed_to > 0 && wait->passed_from == offset && wait->passed_to < limit_offset;
     uint64_t from = goes_on ? wait->passed_to : offset;
     require(from >= offset);
     wait->passed_from = offset;

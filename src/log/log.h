@@ -288,7 +288,8 @@ void log_set_unread(struct log *log, bool is_unread);
 bool log_is_in_memory_after(const struct log *log, uint64_t index);
 
 /* State of one log_fetch() that may have to wait.  The caller embeds it, zeroes it except for
- * resume, and after -EAGAIN leaves it alone until resume is called. */
+ * resume, and after -EAGAIN leaves it alone until resume is called.  It serves one log only,
+ * because it remembers which offsets have no records. */
 struct log_wait {
     /* The loop calls this function once for each -EAGAIN: then call log_fetch() again. */
     void (*resume)(struct log_wait *wait);

@@ -19,7 +19,6 @@
 struct share_part {
     struct scatter_part part; /* first */
     struct share_item *next;  /* with which the next search begins */
-    struct log_wait waits[2]; /* for the last batch of an offer, and for all */
     int64_t records_left;
     uint64_t bytes;
     uint32_t pending_count; /* of saves, confirmations, a load, and running functions */
@@ -333,8 +332,8 @@ static void read_item(struct share_part *part, struct share_item *item,
         .end_offset = (uint64_t)offer.end_offset,
         .limit_offset = (uint64_t)share_partition_visible_end(share),
         .bytes_max = request_of(part)->bytes_max - part->bytes,
-        .wait = &part->waits[1],
-        .end_wait = &part->waits[0],
+        .wait = &item->load,
+        .end_wait = &item->end_load,
     };
     enum read_outcome outcome = partition_fetch(share->partition, &fetch, &fetched);
     share->is_unreadable = outcome == READ_UNREACHABLE || outcome == READ_FAILED ||
@@ -456,12 +455,12 @@ static void loaded(struct share_part *part)
 
 static void last_batch_loaded(struct log_wait *wait)
 {
-    loaded(container_of(wait, struct share_part, waits[0]));
+    loaded(part_of(container_of(wait, struct share_item, end_load)));
 }
 
 static void batches_loaded(struct log_wait *wait)
 {
-    loaded(container_of(wait, struct share_part, waits[1]));
+    loaded(part_of(container_of(wait, struct share_item, load)));
 }
 
 static void perform(struct scatter_part *base)
@@ -471,8 +470,6 @@ static void perform(struct scatter_part *base)
     bool is_first_round = base->type == &share_first_round;
     part->pending_count = 1;
     part->records_left = request->records_max;
-    part->waits[0].resume = last_batch_loaded;
-    part->waits[1].resume = batches_loaded;
     /* A part that has returned without records does not keep this one from its look. */
     bool is_served = base->is_stopped && atomic_load(&request->acquirer) != NULL;
     part->next = is_first_round || is_served ? NULL : item_of(base->first);
@@ -481,6 +478,8 @@ static void perform(struct scatter_part *base)
         struct share_item *item = item_of(head);
         item->save.wake = saved;
         item->watch.wake = woken;
+        item->load = (struct log_wait){.resume = batches_loaded};
+        item->end_load = (struct log_wait){.resume = last_batch_loaded};
         item->watch.member = request->holder.member;
         list_node_init(&item->save.node);
         list_node_init(&item->watch.node);

@@ -45,6 +45,8 @@ struct share_item {
     struct share_wait lock_save;
     struct share_offset_call *forward; /* of the acknowledgements; NULL: none is under way */
     struct share_wait watch;
+    struct log_wait load;     /* for the batches of an offer */
+    struct log_wait end_load; /* for the last of them */
 };
 
 /* The request, as all its parts see it. */

@@ -1,4 +1,6 @@
 """Checks that a queue accounts for every job, that failed jobs hold up no others, and the order of keys."""
+import concurrent.futures
+
 import pytest
 
 from cluster import Cluster, wait_for
@@ -188,6 +190,42 @@ def test_an_ordered_queue_hands_out_no_gaps_of_a_compacted_batch(cluster, make_q
     wait_for(lambda: queue.send(batch(["later"], key=b"k")) or "old" not in queue.brokers.read(queue.name), "the compaction")
     assert work(queue.worker(), 2, lambda _: ACCEPT)[:2] == [2999, 3009]
     assert counts(queue)["dropped_by_compaction"] >= 3008
+
+
+def begin_with_a_gap(cluster, queue):
+    """Lets compaction empty the segment with the offsets 0 to 4 of partition 0."""
+    cluster.tool("topic", "configure", queue.name, "cleanup.policy=compact", "segment.bytes=14", "min.cleanable.dirty.ratio=0")
+    queue.send(batch(["old"] * 5, key=b"k"))
+    queue.send(batch(["new"], key=b"k"))
+    queue.send(batch(["last"], key=b"other"))
+    wait_for(lambda: "old" not in queue.brokers.read(queue.name), "the compaction")
+
+
+def test_a_gap_in_one_partition_drops_no_job_of_another(cluster, topic_name):
+    queue = Queue(Brokers.of(cluster), topic_name, partitions=8)
+    begin_with_a_gap(cluster, queue)
+    for partition in range(1, 8):
+        for number in range(7):
+            queue.send(batch(["job"], key=b"%d" % number), partition)
+    worker, taken = queue.worker(), {partition: [] for partition in range(8)}
+
+    def has_the_last_jobs():
+        for partition in worker.fetch(max_wait_ms=100):
+            taken[partition["partition_index"]] += [offset for first, last, _ in ranges([partition]) for offset in range(first, last + 1)]
+        return all(6 in offsets for offsets in taken.values())
+
+    wait_for(has_the_last_jobs, "the last job of each partition")
+    assert taken == {0: [5, 6], **{partition: list(range(7)) for partition in range(1, 8)}}
+
+
+def test_a_fetch_that_waits_for_more_bytes_behind_a_gap_ends_when_they_come(cluster, make_queue):
+    queue = make_queue()
+    begin_with_a_gap(cluster, queue)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        fetch = pool.submit(queue.worker().fetch, max_wait_ms=30000, min_bytes=2000, max_records=20)
+        wait_for(lambda: cluster.brokers[1].metric("flotilla_share_waiting_fetches") > 0, "the fetch")
+        queue.send(batch(["more" * 25] * 100, key=b"more"))
+        assert ranges(fetch.result())[0][0] == 5
 
 
 def test_last_attempts_leave_every_second_fetch_to_new_jobs(make_queue):
