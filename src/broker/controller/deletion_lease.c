@@ -11,6 +11,7 @@
 #include "broker/route/shard_call.h"
 #include "broker/state/broker_hooks.h"
 #include "broker/state/broker_shard.h"
+#include "broker/state/data_age.h"
 
 #define FIRST_LEASE_PAUSE_NS 50000000ull
 
@@ -96,21 +97,36 @@ static void take_lease(struct broker_shard *shard, const void *data)
         shard->hooks->metadata_changed(
             shard, &(struct cluster_change){.kind = CLUSTER_CHANGE_BROKER_CONFIG});
     }
-    shard->majority_lead_ms = lease->majority_lead_ms;
-    shard->majority_spread_ms = lease->majority_spread_ms;
+    data_age_take_majority(shard, lease->majority_lead_ms, lease->majority_spread_ms);
     if (lease->end_ns > shard->deletion_lease_ns) {
         shard->deletion_lease_ns = lease->end_ns;
     }
 }
 
+static bool knows_another_clock(const struct broker_shard *shard)
+{
+    struct time_range time;
+    size_t position = 0;
+    const struct cluster_broker *broker = cluster_broker_next(shard->metadata, &position);
+    while (broker != NULL && !peer_link_time(shard->links, broker->id, &time)) {
+        broker = cluster_broker_next(shard->metadata, &position);
+    }
+    return broker != NULL;
+}
+
+/* While more clocks are awaited, two are enough to cast doubt on each other, but not to delete. */
 static void renew(struct broker_shard *shard)
 {
     struct replica_group_view view;
     struct time_range time;
-    if (!view_replica(shard, &view) || !cluster_time(shard, &time)) {
+    if (!view_replica(shard, &view)) {
         return;
     }
-    uint64_t begin_ns = majority_confirmed_ns(shard, &view);
+    bool has_all_clocks = cluster_time(shard, &time);
+    if (!has_all_clocks && !knows_another_clock(shard)) {
+        return;
+    }
+    uint64_t begin_ns = has_all_clocks ? majority_confirmed_ns(shard, &view) : 0;
     int64_t monotonic_ms = (int64_t)(io_now_ns(shard->loop) / NS_PER_MS);
     const struct lease lease = {
         .end_ns = begin_ns > 0 ? begin_ns + METADATA_WAIT_NS : 0,
@@ -124,7 +140,7 @@ static void renew(struct broker_shard *shard)
     }
 }
 
-/* The first records can come before the next tick, and their ages count from the common time. */
+/* Records can come before the first tick, and any may be old while the common time is unknown. */
 static void learn_time(struct broker_shard *shard)
 {
     if (shard->majority_lead_ms == 0) {

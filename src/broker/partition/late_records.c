@@ -2,7 +2,7 @@
  *
  * late_records.c -- see late_records.h.
  *
- * With one wrong clock of two, nobody knows which is right, and either may be set at any moment.
+ * With one wrong clock of two, nobody knows which is right, or which of them will be set.
  * So an arrival is noted twice, by the earliest and by the latest time that it may be.  Its hold
  * ends when both of these clocks have advanced by HOLD_MS.
  */
@@ -22,7 +22,7 @@
 #define NOTE_KIND_LATEST 20
 #define DAY_MS (24 * 3600 * 1000LL) /* one note covers the arrivals of this time */
 #define HOLD_MS (7 * DAY_MS)
-/* The time of arrival while the clock may be behind.  It holds until a later note replaces it. */
+/* The time of arrival until the clock is settled.  It holds until a later note replaces it. */
 #define UNDATED_MS (INT64_MAX / 2)
 
 enum clock { EARLIEST, LATEST, CLOCKS };
@@ -39,23 +39,13 @@ static int64_t present_ms(const struct broker_shard *shard, enum clock clock)
     return (clock == EARLIEST ? present.earliest_ms : present.latest_ms) + shard->age_lead_ms;
 }
 
-static int64_t last_noted_ms(const struct noted_offsets *list)
-{
-    return list->proposed_ms != 0 ? list->proposed_ms : noted_offsets_last_ms(list);
-}
-
-static bool may_be_behind(const struct partition *partition)
-{
-    return data_age_may_be_behind(partition->shard,
-                                  last_noted_ms(&arrivals_of(partition)[EARLIEST]));
-}
-
 /* Proposes a note, unless one of the same day covers the end of the log. */
 static enum replica_result note_arrival(struct partition *partition, enum clock clock,
                                         int64_t time_ms)
 {
     struct noted_offsets *list = &arrivals_of(partition)[clock];
-    if (llabs(last_noted_ms(list) - time_ms) < DAY_MS) {
+    int64_t noted_ms = list->proposed_ms != 0 ? list->proposed_ms : noted_offsets_last_ms(list);
+    if (llabs(noted_ms - time_ms) < DAY_MS) {
         return REPLICA_OK;
     }
     return noted_offsets_propose(
@@ -66,12 +56,12 @@ static enum replica_result note_arrival(struct partition *partition, enum clock 
 enum replica_result late_records_note(struct partition *partition, int64_t timestamp_ms)
 {
     const struct broker_shard *shard = partition->shard;
-    if (timestamp_ms < 0 || timestamp_ms >= data_age_present(shard).latest_ms - DAY_MS ||
+    if (timestamp_ms < 0 || !data_age_may_exceed(shard, timestamp_ms, DAY_MS) ||
         shard->data_format < DATA_FORMAT_SAFE_DEFAULTS) {
         return REPLICA_OK;
     }
     (void)partition_attach(partition, &late_records_feature);
-    bool is_undated = may_be_behind(partition);
+    bool is_undated = !data_age_is_settled(shard);
     enum replica_result result = REPLICA_OK;
     for (enum clock clock = EARLIEST; clock < CLOCKS && result == REPLICA_OK; clock++) {
         result = note_arrival(partition, clock, is_undated ? UNDATED_MS : present_ms(shard, clock));
@@ -125,13 +115,13 @@ static void retained(struct partition *partition, const struct log_retention *to
     (void)total;
     (void)now_ms;
     if (!partition->leadership.is_leader || !data_age_has_lease(partition->shard) ||
-        may_be_behind(partition)) {
+        !data_age_is_settled(partition->shard)) {
         return;
     }
     for (enum clock clock = EARLIEST; clock < CLOCKS; clock++) {
         int64_t time_ms = present_ms(partition->shard, clock);
         int64_t noted_ms = noted_offsets_last_ms(&arrivals_of(partition)[clock]);
-        if (noted_ms == UNDATED_MS) { /* from just after a start, so before any advance-clock */
+        if (noted_ms == UNDATED_MS) { /* the arrival was before an advance-clock */
             time_ms -= partition->shard->age_lead_ms;
         }
         if (noted_ms > time_ms) {

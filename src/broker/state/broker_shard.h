@@ -85,6 +85,8 @@ struct broker_shard {
     uint64_t deletion_lease_ns; /* monotonic time at which the lease ends */
     int64_t majority_lead_ms;   /* of most clocks over the monotonic one; 0: unknown */
     int64_t majority_spread_ms; /* by which that may be too low, while some clocks are unknown */
+    int64_t
+        settled_ms; /* time of the monotonic clock, with age_lead_ms, from which they are settled */
     struct topic_config topic_defaults; /* of the config file, with the brokers' common cleanup */
     struct disk_space *disk_space;
     struct disk_probe *disk_probe;

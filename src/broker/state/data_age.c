@@ -8,8 +8,9 @@
 #include "broker/state/broker_process.h"
 
 #define RETRY_MS 1000
-#define CLOCK_TOLERANCE_MS 1000 /* covers the round trip with which the other clocks are read */
-#define STEP_BACK_MS_MIN (3600 * 1000)
+#define CLOCK_TOLERANCE_MS 1000   /* covers the round trip with which the other clocks are read */
+#define JUMP_MS_MIN (3600 * 1000) /* a smaller jump hardly changes an age of days */
+#define PATIENCE_MS ((int64_t)(AGE_CLOCK_PATIENCE_NS / NS_PER_MS))
 
 /* Returns the time of most brokers' clocks, or own_ms while that is unknown. */
 static int64_t majority_time_ms(const struct broker_shard *shard, int64_t own_ms)
@@ -39,18 +40,34 @@ struct time_range data_age_present(const struct broker_shard *shard)
     return (struct time_range){earliest_ms, earliest_ms + shard->majority_spread_ms};
 }
 
-bool data_age_may_be_behind(const struct broker_shard *shard, int64_t seen_ms)
+static int64_t running_ms(const struct broker_shard *shard)
 {
-    if (shard->majority_lead_ms == 0) {
-        return true;
+    return (int64_t)(io_now_ns(shard->loop) / NS_PER_MS) + shard->age_lead_ms;
+}
+
+void data_age_take_majority(struct broker_shard *shard, int64_t lead_ms, int64_t spread_ms)
+{
+    if (shard->majority_lead_ms != 0 &&
+        (llabs(lead_ms - shard->majority_lead_ms) > JUMP_MS_MIN ||
+         llabs(spread_ms - shard->majority_spread_ms) > JUMP_MS_MIN)) {
+        shard->settled_ms = running_ms(shard) + PATIENCE_MS;
     }
+    shard->majority_lead_ms = lead_ms;
+    shard->majority_spread_ms = spread_ms;
+}
+
+bool data_age_is_settled(const struct broker_shard *shard)
+{
+    return shard->majority_lead_ms != 0 && running_ms(shard) >= shard->settled_ms;
+}
+
+bool data_age_may_exceed(const struct broker_shard *shard, int64_t timestamp_ms, int64_t age_ms)
+{
     int64_t alive_ms = shard->broker->directory.alive_ms;
-    int64_t latest_ms = data_age_present(shard).latest_ms + STEP_BACK_MS_MIN;
-    bool has_gone_back = seen_ms > latest_ms + shard->age_lead_ms ||
-                         (alive_ms != AGE_CLOCK_NOTHING_KNOWN && alive_ms > latest_ms);
-    uint64_t up_ms = (io_now_ns(shard->loop) - shard->metadata_loaded_ns) / NS_PER_MS;
-    return has_gone_back &&
-           up_ms + (uint64_t)shard->age_lead_ms < AGE_CLOCK_PATIENCE_NS / NS_PER_MS;
+    return shard->majority_lead_ms == 0 ||
+           timestamp_ms < data_age_present(shard).latest_ms - age_ms ||
+           (timestamp_ms < alive_ms - age_ms && alive_ms != AGE_CLOCK_NOTHING_KNOWN &&
+            !data_age_is_settled(shard));
 }
 
 bool data_age_has_lease(const struct broker_shard *shard)
@@ -83,6 +100,7 @@ static void start(struct broker_shard *shard)
 {
     age_clock_begin(&shard->age_clock, io_wall_ms(shard->loop), io_now_ns(shard->loop),
                     shard->broker->directory.alive_ms);
+    shard->settled_ms = running_ms(shard) + PATIENCE_MS;
 }
 
 static void notice_clock_jumps(struct broker_shard *shard)

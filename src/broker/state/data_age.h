@@ -17,15 +17,18 @@ int64_t data_age_time_ms(struct broker_shard *shard);
 /* Returns the time with which the broker stamps data of its own: the wall clock, unless that is
  * behind the clocks of most brokers.  The others would else take new data for expired. */
 int64_t data_age_stamp_ms(const struct broker_shard *shard);
+/* Sets majority_lead_ms and majority_spread_ms of the shard. */
+void data_age_take_majority(struct broker_shard *shard, int64_t lead_ms, int64_t spread_ms);
 /* Returns the wall clock of most brokers.  The range is wide when no majority agrees, as with one
  * wrong clock of two.  Unlike the age clock, it does not lag by the downtime after a start. */
 struct time_range data_age_present(const struct broker_shard *shard);
-/* Returns true while data_age_present() may be far too early, so that no age may count from it:
- * until the other brokers have told their clocks, and for AGE_CLOCK_PATIENCE_NS after a start with
- * a clock that has gone back, since the last run or since seen_ms, which is a time of the age
- * clock.
- */
-bool data_age_may_be_behind(const struct broker_shard *shard, int64_t seen_ms);
+/* Returns true when data_age_present() has run for AGE_CLOCK_PATIENCE_NS without a start or a jump.
+ * Before that it may be far too early, as before a time server has set it, so no age may count from
+ * it. */
+bool data_age_is_settled(const struct broker_shard *shard);
+/* Returns false only if no clock says that the timestamp is older than age_ms: until the time is
+ * settled, not even that of the last run.  Returns true while no other broker has told its time. */
+bool data_age_may_exceed(const struct broker_shard *shard, int64_t timestamp_ms, int64_t age_ms);
 /* Returns true while the configs that this shard knows are proven to be those in force.  Retention
  * and compaction must not remove records otherwise (controller/deletion_lease.h). */
 bool data_age_has_lease(const struct broker_shard *shard);

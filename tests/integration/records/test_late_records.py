@@ -30,9 +30,10 @@ def start_after(topic, days=0):
 
 
 def set_clock(broker, days):
-    """For the broker's next start."""
+    """For the broker's next start, and at once if it has started with a clock that was set."""
     path = broker.directory.with_name(f"clock-{broker.number}")
-    path.write_bytes(struct.pack("qq", days * 86400, 0))
+    with open(path, "r+b" if path.exists() else "wb") as file:  # the broker has it mapped
+        file.write(struct.pack("qq", days * 86400, 0))
     broker.environment.update(preloading("fault_clock"), FAULT_CLOCK_FILE=str(path))
 
 
@@ -102,14 +103,14 @@ def test_a_clock_that_was_ahead_does_not_prolong_the_hold(make_cluster):
     assert [start_after(topic, days) for days in (1, 6, 2)] == [0, 0, 1]
 
 
-@pytest.mark.parametrize("arrives", ["before", "meanwhile"])
-def test_starts_with_a_slow_clock_do_not_shorten_the_hold(make_cluster, arrives):
+@pytest.mark.parametrize("arrives, age_days", [("before", 60), ("meanwhile", 60), ("meanwhile", 30), ("again", 60)])
+def test_starts_with_a_slow_clock_do_not_shorten_the_hold(make_cluster, arrives, age_days):
     cluster = make_cluster(size=1, **KEYS).start()
     topic, broker = Topic(cluster, "backfill", {"segment.bytes": "14"}), cluster.brokers[1]
     for moment in "before", "meanwhile", "again":
         if moment == arrives:
             for value in "one", "two":
-                topic.send([value], first_timestamp=days_ago(60))
+                topic.send([value], first_timestamp=days_ago(age_days))
         assert (start_after(topic), broker.stop()) == (0, 0)
         set_clock(broker, 0 if moment == "again" else -30)
         if moment == "again":
@@ -118,7 +119,8 @@ def test_starts_with_a_slow_clock_do_not_shorten_the_hold(make_cluster, arrives)
     assert [start_after(topic, days) for days in (1, 5, 3)] == [0, 0, 2]
 
 
-def test_a_slow_leader_that_has_not_heard_the_other_clocks_does_not_shorten_the_hold(make_cluster):
+@pytest.mark.parametrize("age_days", [30, 60])
+def test_a_slow_leader_that_has_not_heard_the_other_clocks_does_not_shorten_the_hold(make_cluster, age_days):
     """It waits two seconds for the clock of the broker that is down."""
     cluster = make_cluster(leader_balance="false", **KEYS)
     set_clock(cluster.brokers[1], -30)
@@ -127,11 +129,29 @@ def test_a_slow_leader_that_has_not_heard_the_other_clocks_does_not_shorten_the_
         assert cluster.brokers[number].stop() == 0
     cluster.brokers[1].start()
     wait_for(lambda: cluster.tool("fault", "move-leader", topic.name, "--to", 1, check=False).returncode == 0, "the slow leader")
-    topic.send(["old"], first_timestamp=days_ago(60))
+    topic.send(["old"], first_timestamp=days_ago(age_days))
     cluster.brokers[3].start()
     cluster.wait_until_ready()
     start_after(topic)
     assert {replica["start_offset"] for replica in cluster.groups(topic.name)[0].values()} == {0}
+
+
+def test_short_jumps_of_a_clock_do_not_shorten_the_hold(make_cluster):
+    cluster = make_cluster(size=2, shards=1, **KEYS)
+    set_clock(cluster.brokers[2], 0)
+    topic = Topic(cluster.start(), "backfill", {})
+    topic.send(["old"], first_timestamp=days_ago(60))
+    start_after(topic, days=1)
+
+    def pings():
+        return cluster.brokers[1].metric("inter_broker_requests_total", 'request="PeerPing",result="ok"')
+
+    for days in -30, 0, 30, 0:
+        set_clock(cluster.brokers[2], days)
+        before = pings()
+        wait_for(lambda: pings() >= before + 3, "broker 1 has learnt of the jump")
+        start_after(topic)
+        assert {replica["start_offset"] for replica in cluster.groups(topic.name)[0].values()} == {0}
 
 
 @pytest.mark.parametrize("age_days", [0, 60])
