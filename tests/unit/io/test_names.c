@@ -18,6 +18,7 @@
 #include <cmocka.h>
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <netdb.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -208,12 +209,17 @@ static void test_an_address_that_drops_everything_costs_little(void **state)
 {
     (void)state;
     struct echo echo;
-    begin(&echo);
-    struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons(io_listener_address(echo.listener).port)};
+    struct sockaddr_in address = {.sin_family = AF_INET};
     inet_pton(AF_INET, "127.0.0.2", &address.sin_addr);
     int deaf = socket(AF_INET, SOCK_STREAM, 0);
-    assert_int_equal(bind(deaf, (struct sockaddr *)&address, sizeof address), 0);
+    for (;; echo_end(&echo)) { /* until the port is free at both addresses */
+        begin(&echo);
+        address.sin_port = htons(io_listener_address(echo.listener).port);
+        if (bind(deaf, (struct sockaddr *)&address, sizeof address) == 0) {
+            break;
+        }
+        assert_int_equal(errno, EADDRINUSE);
+    }
     assert_int_equal(listen(deaf, 0), 0);
     int fillers[4];
     for (size_t i = 0; i < 4; i++) {
