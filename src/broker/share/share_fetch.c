@@ -295,10 +295,13 @@ static void acquire(struct share_item *item, struct share_partition *share, int6
 }
 
 /* Returns true when the response may have these batches now. */
-static bool wants(struct share_part *part, const struct share_partition *share,
+static bool wants(struct share_item *item, const struct share_partition *share,
                   struct share_span offer, const struct log_fetched *fetched)
 {
+    struct share_part *part = part_of(item);
     struct share_scatter *request = request_of(part);
+    uint64_t ready_bytes = request->ready_bytes += fetched->length_bytes - item->ready_bytes;
+    item->ready_bytes = fetched->length_bytes;
     if (part->bytes > 0) {
         return fetched->length_bytes > 0 &&
                part->bytes + fetched->length_bytes <= request->bytes_max;
@@ -306,7 +309,7 @@ static bool wants(struct share_part *part, const struct share_partition *share,
     bool may_grow = (int64_t)fetched->end_offset >= share_partition_visible_end(share) &&
                     offer.end_offset - offer.first_offset < part->records_left &&
                     io_now_ns(share->shard->loop) < request->scatter.deadline_ns;
-    if (fetched->length_bytes == 0 || (fetched->length_bytes < request->bytes_min && may_grow)) {
+    if (fetched->length_bytes == 0 || (ready_bytes < request->bytes_min && may_grow)) {
         return false;
     }
     const struct scatter_part *acquirer = NULL;
@@ -340,7 +343,7 @@ static void read_item(struct share_part *part, struct share_item *item,
                            (share->is_unreadable && outcome != READ_DATA);
     switch (outcome) {
     case READ_DATA:
-        if (wants(part, share, offer, &fetched)) {
+        if (wants(item, share, offer, &fetched)) {
             acquire(item, share, offer.first_offset, &fetched);
         } else {
             log_fetched_release(&fetched);
@@ -417,6 +420,11 @@ static void search(struct share_part *part, bool is_woken)
         struct share_item *item = part->next;
         if (item->fetches && item->fetched == NULL && item->head.error == WIRE_ERROR_NONE) {
             look_at_item(part, item, is_woken && item == first);
+            /* This item has reached bytes_min, so those that had too few are due again. */
+            if (item->fetched != NULL && part->bytes == item->fetched->length_bytes &&
+                request_of(part)->ready_bytes > item->ready_bytes) {
+                first = item;
+            }
             part->has_error = part->has_error || item->head.error != WIRE_ERROR_NONE;
         }
         if (part->is_loading) {

@@ -48,6 +48,15 @@ def test_a_fetch_takes_whole_batches_or_exactly_its_limit(make_queue):
     assert (fetched[0]["acknowledge_error_code"], ranges(fetched)) == (0, [(23, 29, 1)])
 
 
+@pytest.mark.parametrize("partitions", [2, 8])
+def test_min_bytes_counts_all_partitions_together(make_queue, partitions):
+    """A fetch that waited for max_wait_ms would outlast the client's patience."""
+    queue = make_queue(partitions=partitions)
+    for partition in range(partitions):
+        queue.send(batch(["j" * 1000]), partition)
+    assert ranges(queue.worker().fetch(min_bytes=1000 * partitions, max_wait_ms=3600_000))
+
+
 def test_a_session_goes_on_after_one_of_its_topics_is_deleted(make_queue):
     queue = make_queue()
     other_id = create_topic(queue.brokers, f"{queue.name}-other")
