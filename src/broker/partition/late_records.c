@@ -56,8 +56,8 @@ static enum replica_result note_arrival(struct partition *partition, enum clock 
 enum replica_result late_records_note(struct partition *partition, int64_t timestamp_ms)
 {
     const struct broker_shard *shard = partition->shard;
-    if (timestamp_ms < 0 || !data_age_may_exceed(shard, timestamp_ms, DAY_MS) ||
-        shard->data_format < DATA_FORMAT_SAFE_DEFAULTS) {
+    if (shard->data_format < DATA_FORMAT_SAFE_DEFAULTS || timestamp_ms < 0 ||
+        !data_age_may_exceed(shard, timestamp_ms, DAY_MS)) {
         return REPLICA_OK;
     }
     (void)partition_attach(partition, &late_records_feature);
@@ -71,7 +71,8 @@ enum replica_result late_records_note(struct partition *partition, int64_t times
 
 /* ---- The feature ---- */
 
-/* A note replaces those with a later time, and takes over their records. */
+/* A note replaces those with a later time, and takes over their records.  The list has at most one
+ * entry a day, however often brokers start, so that no hold is still in force when it is full. */
 static void apply_note(struct partition *partition, const uint8_t *note, size_t length)
 {
     struct noted_offsets *list =
@@ -83,7 +84,12 @@ static void apply_note(struct partition *partition, const uint8_t *note, size_t 
     while (list->count > 0 && noted_offsets_last_ms(list) > arrival.time_ms) {
         arrival.offset = list->at[--list->count].offset;
     }
-    noted_offsets_append(list, arrival);
+    if (list->count == 0 || arrival.time_ms - noted_offsets_last_ms(list) >= DAY_MS) {
+        noted_offsets_append(list, arrival);
+    }
+    if (list->proposed_ms == arrival.time_ms) {
+        list->proposed_ms = 0;
+    }
 }
 
 static struct buf *snapshot_write(struct partition *partition)

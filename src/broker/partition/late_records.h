@@ -10,8 +10,9 @@
  *
  * The time of arrival stands in a note, and not in a file's time, so that all replicas agree on it,
  * also one that is refilled later.  The leader puts a note in front of the first batch of each day
- * whose timestamps are more than a day old.  Producers whose timestamps are the present time cause
- * no note, unless the brokers' clocks are unknown or more than a day apart.
+ * whose timestamps are more than a day old, and again after a start or a jump of the clock.
+ * Producers whose timestamps are the present time cause no note, unless the brokers' clocks are
+ * unknown or more than a day apart.
  *
  * Locality: the shard of the partition.
  */

@@ -219,6 +219,12 @@ static void link_ready(struct peer_dial *dial)
         shard->hooks->peer_connected(shard, link->broker_id);
         share_status(link);
     }
+    /* Until a ping has brought another broker's time, every record counts as late (data_age.h). */
+    if (is_on_shard_0(link->links) && shard->majority_lead_ms == 0) {
+        peer_links_ping_all_next(link->links);
+        link->links->ping_due_ns = io_now_ns(shard->loop);
+        io_timer_start(shard->loop, &link->links->ping, link->links->ping_due_ns);
+    }
 }
 
 static void link_closed(struct peer_dial *dial, const char *reason, bool process_gone)

@@ -4,6 +4,7 @@
  */
 #include "broker/state/data_age.h"
 
+#include "base/min_max.h"
 #include "base/time_units.h"
 #include "broker/state/broker_process.h"
 
@@ -63,11 +64,12 @@ bool data_age_is_settled(const struct broker_shard *shard)
 
 bool data_age_may_exceed(const struct broker_shard *shard, int64_t timestamp_ms, int64_t age_ms)
 {
-    int64_t alive_ms = shard->broker->directory.alive_ms;
-    return shard->majority_lead_ms == 0 ||
-           timestamp_ms < data_age_present(shard).latest_ms - age_ms ||
-           (timestamp_ms < alive_ms - age_ms && alive_ms != AGE_CLOCK_NOTHING_KNOWN &&
-            !data_age_is_settled(shard));
+    int64_t latest_ms = data_age_present(shard).latest_ms;
+    if (!data_age_is_settled(shard) &&
+        shard->broker->directory.alive_ms != AGE_CLOCK_NOTHING_KNOWN) {
+        latest_ms = max_i64(latest_ms, shard->broker->directory.alive_ms);
+    }
+    return shard->majority_lead_ms == 0 || timestamp_ms < latest_ms - age_ms;
 }
 
 bool data_age_has_lease(const struct broker_shard *shard)

@@ -26,8 +26,9 @@ struct time_range data_age_present(const struct broker_shard *shard);
  * Before that it may be far too early, as before a time server has set it, so no age may count from
  * it. */
 bool data_age_is_settled(const struct broker_shard *shard);
-/* Returns false only if no clock says that the timestamp is older than age_ms: until the time is
- * settled, not even that of the last run.  Returns true while no other broker has told its time. */
+/* Returns true when the timestamp is older than age_ms by the latest time that it may be.  Until
+ * the time is settled, that is at least the end of the last run.  In the first moments after a
+ * start, while the broker awaits any other broker's clock, every timestamp may be that old. */
 bool data_age_may_exceed(const struct broker_shard *shard, int64_t timestamp_ms, int64_t age_ms);
 /* Returns true while the configs that this shard knows are proven to be those in force.  Retention
  * and compaction must not remove records otherwise (controller/deletion_lease.h). */

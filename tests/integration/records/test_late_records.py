@@ -33,7 +33,7 @@ def set_clock(broker, days):
     """For the broker's next start, and at once if it has started with a clock that was set."""
     path = broker.directory.with_name(f"clock-{broker.number}")
     with open(path, "r+b" if path.exists() else "wb") as file:  # the broker has it mapped
-        file.write(struct.pack("qq", days * 86400, 0))
+        file.write(struct.pack("qq", int(days * 86400), 0))
     broker.environment.update(preloading("fault_clock"), FAULT_CLOCK_FILE=str(path))
 
 
@@ -92,6 +92,21 @@ def test_a_downtime_does_not_shorten_the_hold(make_cluster):
     os.utime(broker.directory / "lock")  # stands for the five minutes after which it believes its clock
     cluster.start()
     assert [start_after(topic, days) for days in (6, 2)] == [0, 1]
+
+
+def test_many_starts_do_not_prolong_the_hold(make_cluster):
+    """Forty starts within eight days are more than the list of arrivals has places."""
+    cluster = make_cluster(size=1, **KEYS).start()
+    topic, broker = Topic(cluster, "backfill", {"segment.bytes": "14"}), cluster.brokers[1]
+    for start in range(41):
+        assert broker.stop() == 0
+        set_clock(broker, start / 5)
+        os.utime(broker.directory / "lock", (days_ago(-start / 5) / 1000,) * 2)
+        cluster.start()
+        topic.send(["old"], first_timestamp=days_ago(60))
+        cluster.tool("fault", "advance-clock", "--by", "6m")  # after which the broker believes its clock
+        first = start_after(topic)
+    assert 5 <= first <= 11  # the records of the last six to seven days stay
 
 
 def test_a_clock_that_was_ahead_does_not_prolong_the_hold(make_cluster):

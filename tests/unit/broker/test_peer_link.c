@@ -266,6 +266,7 @@ static void open_shard(struct fixture *fixture, struct shards *shards, uint32_t 
     fixture->shard.loop = shard_loop(fixture->shard.shard);
     shard_set_owner(fixture->shard.shard, &fixture->shard);
     fixture->shard.broker_id = 1;
+    fixture->shard.majority_lead_ms = 1; /* known, so a new link waits for its turn to ping */
     fixture->shard.replicas = (struct replica_manager *)&has_stream[number];
     fixture->shard.metadata = cluster_metadata_new();
     peer_link_service.make(&fixture->shard);
@@ -446,6 +447,17 @@ static void test_a_refused_dial_does_not_hide_a_restart(void **state)
     assert_int_equal(fitness_after_hello(fixture, fixture->incarnation), FITNESS_STARTING);
 }
 
+static void test_a_broker_that_knows_no_other_clock_pings_at_once(void **state)
+{
+    struct fixture *fixture = *state;
+    end_link_after(fixture, FITNESS_STARTING);
+    fixture->shard.majority_lead_ms = 0;
+    connect_brokers(fixture);
+    turn(fixture);
+    turn(fixture);
+    assert_true(read_some(fixture, 1000) > 0);
+}
+
 static enum fitness fitness_after_reconnect(struct fixture *fixture, enum fitness reported)
 {
     end_link_after(fixture, reported);
@@ -509,6 +521,8 @@ int main(void)
                                         close_all),
         cmocka_unit_test_setup_teardown(test_a_new_link_keeps_only_the_stop_of_the_same_process,
                                         open, close_all),
+        cmocka_unit_test_setup_teardown(test_a_broker_that_knows_no_other_clock_pings_at_once, open,
+                                        close_all),
         cmocka_unit_test(test_every_shard_forgets_a_replaced_process_before_it_announces),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
