@@ -300,7 +300,9 @@ static bool wants(struct share_item *item, const struct share_partition *share,
 {
     struct share_part *part = part_of(item);
     struct share_scatter *request = request_of(part);
-    uint64_t ready_bytes = request->ready_bytes += fetched->length_bytes - item->ready_bytes;
+    uint64_t growth =
+        fetched->length_bytes - item->ready_bytes; /* wraps around if they are fewer */
+    uint64_t ready_bytes = atomic_fetch_add(&request->ready_bytes, growth) + growth;
     item->ready_bytes = fetched->length_bytes;
     if (part->bytes > 0) {
         return fetched->length_bytes > 0 &&
@@ -422,7 +424,7 @@ static void search(struct share_part *part, bool is_woken)
             look_at_item(part, item, is_woken && item == first);
             /* This item has reached bytes_min, so those that had too few are due again. */
             if (item->fetched != NULL && part->bytes == item->fetched->length_bytes &&
-                request_of(part)->ready_bytes > item->ready_bytes) {
+                atomic_load(&request_of(part)->ready_bytes) > item->ready_bytes) {
                 first = item;
             }
             part->has_error = part->has_error || item->head.error != WIRE_ERROR_NONE;

@@ -163,8 +163,8 @@ def test_short_jumps_of_a_clock_do_not_shorten_the_hold(make_cluster):
 
     for days in -30, 0, 30, 0:
         set_clock(cluster.brokers[2], days)
-        before = pings()
-        wait_for(lambda: pings() >= before + 3, "broker 1 has learnt of the jump")
+        enough = pings() + 3
+        wait_for(lambda enough=enough: pings() >= enough, "broker 1 has learnt of the jump")
         start_after(topic)
         assert {replica["start_offset"] for replica in cluster.groups(topic.name)[0].values()} == {0}
 
