@@ -5,6 +5,7 @@
 #include "log/cache.h"
 
 #include "base/assert.h"
+#include "base/min_max.h"
 #include "log/stream.h"
 
 #define IDLE_NS ((uint64_t)LOG_CACHE_IDLE_MS * 1000000)
@@ -239,7 +240,7 @@ static void unload(struct log_segment *segment)
 
 static uint64_t last_use_ns(const struct log_segment *segment)
 {
-    return segment->read_ns > segment->appended_ns ? segment->read_ns : segment->appended_ns;
+    return max_u64(segment->read_ns, segment->appended_ns);
 }
 
 void log_cache_loaded(struct log *log, struct log_segment *segment)

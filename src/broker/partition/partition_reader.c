@@ -36,10 +36,11 @@ static int fetch_local(struct log *log, const struct partition_fetch *fetch,
                        struct log_fetched *fetched)
 {
     uint64_t limit_offset = fetch->limit_offset;
-    uint64_t segment_end = log_segment_end(log, fetch->offset);
-    if (fetch->end_offset < limit_offset && segment_end <= fetch->end_offset) {
-        limit_offset = segment_end;
-    } else if (fetch->end_offset < limit_offset) {
+    if (fetch->end_offset < limit_offset) {
+        uint64_t segment_end = log_segment_end(log, fetch->offset);
+        limit_offset = segment_end <= fetch->end_offset ? segment_end : limit_offset;
+    }
+    if (fetch->end_offset < limit_offset) {
         int result =
             log_fetch(log, fetch->end_offset - 1, limit_offset, 1, fetched, fetch->end_wait);
         if (result != 0) {
