@@ -72,7 +72,7 @@ enum replica_result late_records_note(struct partition *partition, int64_t times
 /* ---- The feature ---- */
 
 /* A note replaces those with a later time, and takes over their records.  The list has at most one
- * entry a day, however often brokers start, so that no hold is still in force when it is full. */
+ * entry a day, however often brokers start.  So a full list merges only holds that have ended. */
 static void apply_note(struct partition *partition, const uint8_t *note, size_t length)
 {
     struct noted_offsets *list =

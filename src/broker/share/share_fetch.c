@@ -21,6 +21,7 @@ struct share_part {
     struct share_item *next;  /* with which the next search begins */
     int64_t records_left;
     uint64_t bytes;
+    uint64_t left_bytes;    /* that this search has found, and left for lack of bytes_min */
     uint32_t pending_count; /* of saves, confirmations, a load, and running functions */
     bool is_loading;
     bool is_acquiring;
@@ -278,6 +279,7 @@ static void acquire(struct share_item *item, struct share_partition *share, int6
     } else {
         end_stretch(&sifting);
     }
+    share->due_ns = 0;
     share_partition_mark_due(share);
     if (claim->count == 0) {
         log_fetched_release(fetched);
@@ -294,24 +296,38 @@ static void acquire(struct share_item *item, struct share_partition *share, int6
     keep(item, share, fetched, claim);
 }
 
-/* Returns true when the response may have these batches now. */
-static bool wants(struct share_item *item, const struct share_partition *share,
-                  struct share_span offer, const struct log_fetched *fetched)
+/* Returns true when the batches stay for now, because the part lacks its share of bytes_min.  They
+ * stay only until the deadline of the first fetch that left them.  Otherwise a busy partition of
+ * another shard could end every fetch before its deadline, and they would stay for ever. */
+static bool waits_for_more(struct share_part *part, struct share_partition *share,
+                           struct share_span offer, const struct log_fetched *fetched)
 {
-    struct share_part *part = part_of(item);
+    const struct share_scatter *request = request_of(part);
+    uint64_t deadline_ns = request->scatter.deadline_ns;
+    uint64_t due_ns =
+        share->due_ns != 0 && share->due_ns < deadline_ns ? share->due_ns : deadline_ns;
+    uint64_t ready_bytes = part->left_bytes + fetched->length_bytes;
+    if (ready_bytes * request->scatter.part_count >= request->bytes_min ||
+        (int64_t)fetched->end_offset < share_partition_visible_end(share) ||
+        offer.end_offset - offer.first_offset >= part->records_left ||
+        io_now_ns(share->shard->loop) >= due_ns) {
+        return false;
+    }
+    part->left_bytes = ready_bytes;
+    share->due_ns = due_ns;
+    return true;
+}
+
+/* Returns true when the response may have these batches now. */
+static bool wants(struct share_part *part, struct share_partition *share, struct share_span offer,
+                  const struct log_fetched *fetched)
+{
     struct share_scatter *request = request_of(part);
-    uint64_t growth =
-        fetched->length_bytes - item->ready_bytes; /* wraps around if they are fewer */
-    uint64_t ready_bytes = atomic_fetch_add(&request->ready_bytes, growth) + growth;
-    item->ready_bytes = fetched->length_bytes;
     if (part->bytes > 0) {
         return fetched->length_bytes > 0 &&
                part->bytes + fetched->length_bytes <= request->bytes_max;
     }
-    bool may_grow = (int64_t)fetched->end_offset >= share_partition_visible_end(share) &&
-                    offer.end_offset - offer.first_offset < part->records_left &&
-                    io_now_ns(share->shard->loop) < request->scatter.deadline_ns;
-    if (fetched->length_bytes == 0 || (ready_bytes < request->bytes_min && may_grow)) {
+    if (fetched->length_bytes == 0 || waits_for_more(part, share, offer, fetched)) {
         return false;
     }
     const struct scatter_part *acquirer = NULL;
@@ -345,7 +361,7 @@ static void read_item(struct share_part *part, struct share_item *item,
                            (share->is_unreadable && outcome != READ_DATA);
     switch (outcome) {
     case READ_DATA:
-        if (wants(item, share, offer, &fetched)) {
+        if (wants(part, share, offer, &fetched)) {
             acquire(item, share, offer.first_offset, &fetched);
         } else {
             log_fetched_release(&fetched);
@@ -415,6 +431,7 @@ static bool has_room(const struct share_part *part)
 static void search(struct share_part *part, bool is_woken)
 {
     struct share_item *first = part->next;
+    part->left_bytes = 0;
     if (atomic_load(&request_of(part)->has_session_ended)) {
         part->records_left = 0;
     }
@@ -423,8 +440,8 @@ static void search(struct share_part *part, bool is_woken)
         if (item->fetches && item->fetched == NULL && item->head.error == WIRE_ERROR_NONE) {
             look_at_item(part, item, is_woken && item == first);
             /* This item has reached bytes_min, so those that had too few are due again. */
-            if (item->fetched != NULL && part->bytes == item->fetched->length_bytes &&
-                atomic_load(&request_of(part)->ready_bytes) > item->ready_bytes) {
+            if (item->fetched != NULL && part->left_bytes > 0) {
+                part->left_bytes = 0;
                 first = item;
             }
             part->has_error = part->has_error || item->head.error != WIRE_ERROR_NONE;

@@ -45,7 +45,6 @@ struct share_item {
     struct share_wait lock_save;
     struct share_offset_call *forward; /* of the acknowledgements; NULL: none is under way */
     struct share_wait watch;
-    uint64_t ready_bytes;     /* bytes that its last look has found */
     struct log_wait load;     /* for the batches of an offer */
     struct log_wait end_load; /* for the last of them */
 };
@@ -57,13 +56,12 @@ struct share_scatter {
     struct share_holder holder;
     const struct share_item *first; /* with which to begin; NULL: the request acquires nothing */
     int64_t records_max;
-    uint64_t bytes_min;
+    uint64_t bytes_min; /* divided among the parts */
     uint64_t bytes_max;
     bool is_exact;        /* records_max may split a batch */
     bool reports_pending; /* needs is_drained, even if it acquires nothing */
     /* Only one part acquires, so the limits hold for the whole response. */
     _Atomic(const struct scatter_part *) acquirer;
-    _Atomic uint64_t ready_bytes;   /* the sum of those of its items, which bytes_min is about */
     _Atomic bool has_session_ended; /* the request acquires nothing more */
 };
 

@@ -78,6 +78,7 @@ struct share_partition {
     int64_t grace_ms;       /* see struct share_configs */
     int64_t hold_repeat_ms; /* share_holds_follow() proposes nothing before this time */
     int64_t record_bytes;   /* mean size of the records that were read last */
+    uint64_t due_ns;        /* records wait for a fetch's min_bytes until then; 0: none waits */
     struct io_timer timer;
     struct list saves;   /* struct share_wait, by ascending version */
     struct list fetches; /* struct share_wait, longest waiting first */

@@ -50,11 +50,39 @@ def test_a_fetch_takes_whole_batches_or_exactly_its_limit(make_queue):
 
 @pytest.mark.parametrize("partitions", [2, 8])
 def test_min_bytes_counts_all_partitions_together(make_queue, partitions):
-    """A fetch that waited for max_wait_ms would outlast the client's patience."""
     queue = make_queue(partitions=partitions)
     for partition in range(partitions):
         queue.send(batch(["j" * 1000]), partition)
-    assert ranges(queue.worker().fetch(min_bytes=1000 * partitions, max_wait_ms=3600_000))
+    worker, deadline = queue.worker(), time.monotonic() + 30
+    assert ranges(worker.fetch(min_bytes=1000 * partitions, max_wait_ms=30000))
+    assert time.monotonic() < deadline
+
+
+def test_min_bytes_does_not_count_jobs_that_another_worker_has_taken(make_cluster):
+    cluster = make_cluster(size=1, shards=1, share_topic_partitions=1).start()
+    queue = Queue(Brokers.of(cluster), "q", partitions=2)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        fetch, other = pool.submit(queue.worker().fetch, min_bytes=1000, max_wait_ms=30000), queue.worker()
+        wait_for(lambda: cluster.brokers[1].metric("flotilla_share_waiting_fetches") > 0, "the fetch")
+        for partition in (0, 1):
+            queue.send(batch(["j" * 600]), partition)
+            assert other.take() == [(0, 0, 1)]
+        queue.send(batch(["j" * 1000]))
+        assert ranges(fetch.result()) == [(1, 1, 1)]
+
+
+def test_a_small_job_is_delivered_while_another_shard_fills_every_fetch(make_cluster):
+    queue = Queue(Brokers.of(make_cluster(size=1, shards=2, share_topic_partitions=1).start()), "q", partitions=2)
+    worker = queue.worker()
+    queue.send(1, 1)
+    assert worker.take() == [(0, 0, 1)]
+    queue.send(1)
+
+    def has_small_job():
+        queue.send(batch(["j" * 1000]), 1)
+        return any(ranges([each]) for each in worker.fetch(min_bytes=1000, max_wait_ms=500) if each["partition_index"] == 0)
+
+    wait_for(has_small_job, "the job of the quiet partition")
 
 
 def test_a_session_goes_on_after_one_of_its_topics_is_deleted(make_queue):
