@@ -21,7 +21,7 @@ struct share_part {
     struct share_item *next;  /* with which the next search begins */
     int64_t records_left;
     uint64_t bytes;
-    uint64_t left_bytes;    /* that this search has found, and left for lack of bytes_min */
+    uint64_t left_bytes;    /* bytes that this search has left, because bytes_min is not reached */
     uint32_t pending_count; /* of saves, confirmations, a load, and running functions */
     bool is_loading;
     bool is_acquiring;
