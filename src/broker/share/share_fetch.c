@@ -296,9 +296,9 @@ static void acquire(struct share_item *item, struct share_partition *share, int6
     keep(item, share, fetched, claim);
 }
 
-/* Returns true when the batches stay for now, because the part lacks its share of bytes_min.  They
- * stay only until the deadline of the first fetch that left them.  Otherwise a busy partition of
- * another shard could end every fetch before its deadline, and they would stay for ever. */
+/* Returns true when the fetch leaves these batches, because the part lacks its share of bytes_min.
+ * After the deadline of the first fetch that left them, any fetch takes them.  Otherwise a busy
+ * partition of another shard could end every fetch early, and they would never be delivered. */
 static bool waits_for_more(struct share_part *part, struct share_partition *share,
                            struct share_span offer, const struct log_fetched *fetched)
 {
