@@ -665,8 +665,7 @@ static bool is_true_refusal(struct atlas *atlas, const char *reason)
                                             &atlas->copied_directory) == CLUSTER_DIRECTORY_REPLACED;
     }
     return strstr(reason, "older copy") != NULL ||
-           (is_replaced &&
-            strstr(reason, cluster_directory_text(CLUSTER_DIRECTORY_REPLACED)) != NULL);
+           (is_replaced && strstr(reason, "started with another data directory") != NULL);
 }
 
 /* Waits until the broker refuses its old copy, then gives it an empty disk.  A broker without

@@ -59,8 +59,6 @@ void missing_mount_watch(struct missing_mount *mount, struct cluster_sim *sim, b
 bool missing_mount_excuses(const struct missing_mount *mount, const struct cluster_sim *sim,
                            uint32_t host)
 {
-    /* After a power cut, the process on the mount point seems to run for some seconds longer. */
-    const char *words =
-        mount->inits ? cluster_directory_text(CLUSTER_DIRECTORY_REPLACED) : "is not mounted";
-    return host == mount->host && strstr(sim_host_end_reason(sim->hosts[host]), words) != NULL;
+    return host == mount->host && !mount->inits &&
+           strstr(sim_host_end_reason(sim->hosts[host]), "is not mounted") != NULL;
 }
