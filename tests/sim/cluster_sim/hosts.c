@@ -37,20 +37,23 @@ static void judge_end(struct cluster_sim *sim, uint32_t host)
     }
 }
 
-/* Looks once at each start, as soon as the first groups run.  A replica of the controller group
- * that is replaced later starts behind the others. */
+/* Looks once at each start, as soon as the first groups run or the controller group has failed to
+ * open.  A replica of the controller group that is replaced later starts behind the others. */
 static void judge_start(struct cluster_sim *sim, uint32_t host)
 {
     struct broker *broker = sim_host_broker(sim->hosts[host]);
     struct replica_manager *replicas = broker == NULL ? NULL : broker_shard_at(broker, 0)->replicas;
     uint32_t starts = sim_host_starts(sim->hosts[host]);
+    if (replicas == NULL || sim->starts_judged[host] == starts) {
+        return;
+    }
+    const char *state = replica_group_state_text(replicas, CLUSTER_CONTROLLER_GROUP_ID);
     size_t position = 0;
-    if (replicas == NULL || sim->starts_judged[host] == starts ||
-        replica_group_next(replicas, &position) == NULL) {
+    if (replica_group_next(replicas, &position) == NULL && strcmp(state, "failed") != 0) {
         return;
     }
     sim->starts_judged[host] = starts;
-    if (strcmp(replica_group_state_text(replicas, CLUSTER_CONTROLLER_GROUP_ID), "starting") == 0) {
+    if (strcmp(state, "starting") == 0) {
         sim_world_fail(sim->world,
                        "late-controller: broker %u opens other groups before the controller group",
                        host);
