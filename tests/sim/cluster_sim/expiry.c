@@ -10,6 +10,8 @@
 #include "cluster_sim/cluster_sim.h"
 #include "producer/table.h"
 
+#include <string.h>
+
 #define LONG_AGO_MS (-(int64_t)UINT32_MAX) /* before every producer_id_expiration_ms */
 
 void expiry_free(struct expiry *expiry)
@@ -25,6 +27,18 @@ static void make_old(struct producer_table *table, int64_t id)
     }
 }
 
+/* The sleepers write only to the topics of the history.  In a mirror topic the same id belongs to
+ * a producer of the source, which is awake. */
+static bool is_in_history(const struct history *history, const struct partition *partition)
+{
+    for (uint32_t i = 0; i < history->topic_count; i++) {
+        if (strcmp(history->topics[i].name, partition->spec.topic) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void make_old_everywhere(struct cluster_sim *sim, int64_t id)
 {
     sim_world_trace(sim->world, "producer %ld sleeps for a day", (long)id);
@@ -35,7 +49,9 @@ static void make_old_everywhere(struct cluster_sim *sim, int64_t id)
             size_t position = 0;
             while ((partition = map_next(&broker_shard_at(broker, i)->partitions, &position)) !=
                    NULL) {
-                make_old(partition->producers, id);
+                if (is_in_history(&sim->history, partition)) {
+                    make_old(partition->producers, id);
+                }
             }
         }
     }
